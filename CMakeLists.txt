@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 4.4)
-project(winnow VERSION 0.7.0 LANGUAGES C)
+project(winnow VERSION 0.8.0 LANGUAGES C)
 
 option(WINNOW_WERROR "Treat warnings as errors" OFF)
 option(WINNOW_TESTS "Build the tests, which need cmocka and Python" ON)

@@ -13,7 +13,7 @@ target_link_libraries(agent_core PUBLIC core base)
 add_module(saves_engine saves/engine)
 target_link_libraries(saves_engine PUBLIC packages base)
 
-add_module(agent . batch files follow machine prepare process saves)
+add_module(agent . batch files follow gpu gpu/attempt machine prepare process saves saves/attempt)
 target_sources(agent PRIVATE helper/stale_copies.c helper/tree.c)
 set_source_files_properties(helper/tree.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_link_libraries(agent PUBLIC agent_core saves_engine metrics proto_wire packages http base_sys PkgConfig::uv

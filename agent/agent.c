@@ -25,6 +25,7 @@
 #include "agent/usage.h"
 #include "agent/wire.h"
 #include "base/limits.h"
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "base/sys/cache_root.h"
 #include "base/sys/clock.h"
@@ -33,6 +34,7 @@
 #include "base/sys/log.h"
 #include "core/internal_sweep.h"
 #include "core/spec/sweep_spec.h"
+#include "proto/peer_version.h"
 #include "proto/wire/wire.h"
 
 #define SPOOL_BYTES_DEFAULT ((uint64_t)1024 * 1024 * 1024)
@@ -225,9 +227,22 @@ static void on_blob_data(struct agent *agent, const struct codec_message *messag
                  str_from_n((const char *)piece.data, piece.len), piece.error);
 }
 
+/* Forwarded requests are numbered from 1. */
+#define VERSION_REQUEST_ID 0
+
 static void on_reply(struct agent *agent, const struct codec_message *message)
 {
-    tracking_on_reply(agent->tracking, message->env->reply);
+    const Winnow__Reply *reply = message->env->reply;
+    AUTO_JSON json_t *version = nullptr;
+    struct err err = {};
+    if (reply->id != VERSION_REQUEST_ID) {
+        tracking_on_reply(agent->tracking, reply);
+    } else if (json_parse((const char *)reply->data.data, reply->data.len, &version,
+                          nullptr)
+                   == ERR_OK
+               && coordinator_check_version(version, &err) != ERR_OK) {
+        agent_fail(agent, &err);
+    }
 }
 
 static void to_core(struct agent *agent, const struct codec_message *message)
@@ -243,15 +258,25 @@ static void to_core(struct agent *agent, const struct codec_message *message)
     wire_in_fini(&in);
 }
 
+/* All releases up to 0.7.0 speak one protocol, so it does not tell them apart. */
 static void on_welcome(struct agent *agent, const struct codec_message *message)
 {
-    agent->peer_counts_bytes = message->env->welcome->counts_characters == 0;
+    if (message->env->version < CODEC_VERSION) {
+        Winnow__Envelope env;
+        Winnow__Request request;
+        uint8_t *data = nullptr;
+        size_t len = 0;
+        codec_init_request(&env, &request);
+        request.verb = unconst("version");
+        if (codec_pack(&env, &data, &len, nullptr) == ERR_OK) {
+            agent_send(agent, data, len);
+        }
+    }
     to_core(agent, message);
 }
 
-static void on_drain(struct agent *agent, const struct codec_message *message)
+static void on_drain(struct agent *agent, const struct codec_message *)
 {
-    UNUSED(message);
     agent_tell(agent, AGENT_NOTICE_TRIALS,
                "accepting no more trials: they would not finish within this job's time "
                "limit");
@@ -282,12 +307,11 @@ static void (*const HANDLERS[MSG_TYPE_NR])(struct agent *agent,
 #undef MESSAGE
 
 static void
-on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id)
+on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *)
 {
-    UNUSED(user_id);
     struct agent *agent = ctx;
     struct codec_message message;
-    struct err err = { 0 };
+    struct err err = {};
     if (peer != agent->peer) {
         return;
     }
@@ -339,9 +363,8 @@ static void on_peer_down(void *ctx, uint64_t peer)
     }
 }
 
-static void on_trouble(void *ctx, enum err_code code, const char *text)
+static void on_trouble(void *ctx, enum err_code, const char *text)
 {
-    UNUSED(code);
     struct agent *agent = ctx;
     if (agent->notice != NULL) {
         agent->notice(agent->notice_ctx, AGENT_NOTICE_TROUBLE, text);
@@ -455,6 +478,7 @@ static void agent_free(struct agent *agent)
     vec_fini(&agent->lost);
     map_u64_fini(&agent->sweeps);
     write_watches_fini(&agent->write_watches);
+    in_place_fini(&agent->in_place);
     map_u64_fini(&agent->trials);
     map_str_fini(&agent->by_name);
     agent_effects_fini(&agent->effects);
@@ -553,7 +577,7 @@ static enum err_code resources_settle(struct agent *agent,
                                       const struct agent_config *config,
                                       struct err *err)
 {
-    struct resources_system here = { .root = NULL };
+    struct resources_system here = { .asks_driver = !config->expects_no_gpu_trials };
     resources_find(&here, &agent->resources);
     host_dir_take_share(&agent->resources);
     enum err_code code = resources_override(&agent->resources, &config->resources, err);
@@ -636,7 +660,7 @@ processes_make(struct agent *agent, const struct programs *programs, struct err 
         if (predecessor_watch(agent->poller, &agent->predecessor, note)) {
             log_info("predecessor.ending", "programs of an earlier process still end");
         }
-        struct err why = { 0 };
+        struct err why = {};
         agent->groups = groups_open(agent->agent_id, &why); /* before any child */
         if (agent->groups == NULL) {
             log_info("memory.looked_at", "reason=\"%s\"", why.msg);
@@ -743,9 +767,8 @@ enum err_code agent_create(const struct agent_config *config,
     agent->listener.fd = -1;
     agent->predecessor.fd = -1;
     agent->timer_at = NO_TIMER;
-    agent->usage_ms = config->usage_ms == 0  ? USAGE_MS_DEFAULT
-                      : config->usage_ms > 0 ? config->usage_ms
-                                             : 0;
+    agent->usage_ms =
+        config->usage_ms == 0 ? USAGE_MS_DEFAULT : MAX_OF(config->usage_ms, 0);
     agent->io_buf = mem_alloc(OUTPUT_BUF_BYTES);
     agent->variables = secrets_available((const char *const *)environ);
     agent->decoder = codec_decoder_create(MSG_FROM_COORDINATOR);

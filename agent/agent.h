@@ -106,7 +106,7 @@ struct agent_config {
  * more to let go of what was begun. */
 enum err_code agent_create(const struct agent_config *config,
                            struct agent **agent_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* For making the transport; its ctx is the agent. Static memory. */
 const struct transport_callbacks *agent_transport_callbacks(void);

@@ -56,7 +56,6 @@ static void fx_hello(struct agent *agent, const struct agent_effect *effect)
     hello.job = agent->job;
     hello.job_id = agent->resources.job_id;
     hello.job_node = agent->resources.job_node;
-    hello.sets_experiment = true;
     hello.variables = agent->variables;
     hello.holder = agent->holder;
     hello.gpu_load = agent->gpus.load;
@@ -89,7 +88,7 @@ static void fx_spool_append(struct agent *agent, const struct agent_effect *effe
 {
     const struct agent_report *report = effect->as.report;
     const struct report *said = &report->said;
-    struct err err = { 0 };
+    struct err err = {};
     mem_free(mem_take(&agent->packed));
     if (wire_pack_report(said, &agent->packed, &agent->packed_len, &err) != ERR_OK) {
         log_error("report.pack_failed", "reason=\"%s\"", err.msg);
@@ -103,7 +102,9 @@ static void fx_spool_append(struct agent *agent, const struct agent_effect *effe
                                .first_seq = said->first_seq,
                                .last_seq = said->first_seq + report_entries(said) - 1,
                                .has_started = said->has_started,
-                               .has_ended = said->has_ended };
+                               .has_ended = said->has_ended,
+                               .has_result =
+                                   said->has_ended && end_is_result(said->ended.end) };
     if (spool_append(agent->spool, effect->id, &meta, agent->packed, agent->packed_len,
                      &err)
             != ERR_OK
@@ -114,30 +115,20 @@ static void fx_spool_append(struct agent *agent, const struct agent_effect *effe
     }
 }
 
-/* Takes data. */
-static void send_report(struct agent *agent, uint8_t *data, size_t len)
-{
-    if (agent->peer_counts_bytes && report_truncate(&data, &len)) {
-        log_warn("report.cut",
-                 "reason=\"the coordinator's older release has lower length limits\"");
-    }
-    agent_send(agent, data, len);
-}
-
 static void fx_report_send(struct agent *agent, uint64_t id)
 {
     if (agent->packed != NULL && agent->packed_id == id) {
-        send_report(agent, mem_take(&agent->packed), agent->packed_len);
+        agent_send(agent, mem_take(&agent->packed), agent->packed_len);
         return;
     }
     uint8_t *data = NULL;
     size_t len = 0;
-    struct err err = { 0 };
+    struct err err = {};
     if (spool_read(agent->spool, id, &data, &len, &err) != ERR_OK) {
         log_error("spool.read_failed", "reason=\"%s\"", err.msg);
         return;
     }
-    send_report(agent, data, len);
+    agent_send(agent, data, len);
 }
 
 /* The log of an attempt that an earlier process of this agent ran. */
@@ -227,7 +218,7 @@ static void fx_bye(struct agent *agent, const char *cause)
 
 static void fx_home(struct agent *agent, const char *home_id)
 {
-    struct err err = { 0 };
+    struct err err = {};
     preparations_drop(&agent->preparer);
     /* The id first: with a home it is settled. */
     if (identity_set_id(agent->work_dir, agent_core_identity(agent->core)->agent_id,

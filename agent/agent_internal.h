@@ -7,15 +7,16 @@
 #include <uv.h>
 
 #include "agent/agent.h"
-#include "agent/checkpoint.h"
 #include "agent/depot.h"
 #include "agent/engine/agent_core.h"
 #include "agent/files/work_copy.h"
 #include "agent/files/write_watch.h"
 #include "agent/follow/follow.h"
+#include "agent/gpu/attempt/gpu_claim.h"
+#include "agent/gpu/gpu_watch.h"
+#include "agent/in_place.h"
 #include "agent/internal.h"
 #include "agent/machine/cpu_claim.h"
-#include "agent/machine/gpu_watch.h"
 #include "agent/machine/groups.h"
 #include "agent/machine/machine.h"
 #include "agent/machine/node_usage.h"
@@ -26,6 +27,7 @@
 #include "agent/process/scratch.h"
 #include "agent/process/trial_log.h"
 #include "agent/run_files.h"
+#include "agent/saves/attempt/checkpoint.h"
 #include "agent/spool.h"
 #include "agent/tracking.h"
 #include "agent/trial_code.h"
@@ -81,13 +83,21 @@ struct gpu_monitor {
 struct trial_gpus {
     bool is_active;          /* from the claim to its release */
     pid_t subreaper;         /* the ancestor of its processes; 0: not running */
-    unsigned samples;        /* in which it held memory */
+    uint64_t host_mib;       /* in its latest sample of usage */
     struct mono progress_at; /* a recent time at which it reported metrics */
     uint64_t progress_bytes; /* the size of its log then */
     uint64_t survived_bytes; /* errors before this offset were not fatal */
     struct mono exited_at;
     void (*on_sampled)(struct trial *trial); /* NULL: its end is not waiting */
     bool out_of_memory, was_busy;
+};
+
+/* Whether an attempt continues a curve. Decided once, when it has its files. */
+struct trial_curve {
+    bool continues;      /* it was given a checkpoint */
+    bool is_own;         /* … of its own trial: `resumed` in rec_started */
+    bool may_count_anew; /* as a program that uses the checkpoint directory may */
+    const struct trial_source *source; /* whose points come first; may be NULL */
 };
 
 /* An attempt whose program is or was here; until the core forgets it. */
@@ -105,21 +115,23 @@ struct trial {
     struct trial_inputs *inputs; /* the same; NULL: it needs no files */
     struct trial_data *data;     /* the same; NULL: the sweep has no `inputs` */
     struct trial_code code;      /* the same */
-    uint64_t points_seen;        /* of metrics */
+    struct in_place_trial *in_place; /* the same; NULL: see in_place_open */
+    uint64_t points_seen;            /* of metrics */
     int64_t grace_ms;
     struct trial_launch launch; /* kept until the program runs, for messages */
     uv_work_t copy; /* of the project, or a check after its exit, while `copying` */
     struct err copy_err;
     bool copying;
+    struct trial_curve curve;
     char *checkpoint_dir;           /* NULL: it has none */
     struct trial_resume *resume;    /* the same; until its process has ended */
     struct save_download *download; /* before its start; NULL: none */
     struct save_upload *upload;     /* NULL: other agents see its files */
     struct trial_stop *stop;        /* NULL: no TERM has had to wait */
+    int64_t unsaved_step;           /* as in rec_ended */
     bool is_in_home;                /* as in rec_started */
     bool has_saved;                 /* it has changed its checkpoint */
     bool preempted;                 /* its job was, when its program exited */
-    bool resumed;                   /* it was given files of an earlier attempt */
     bool waiting; /* for the programs of an earlier agent process to end */
     struct agent_fx_start start; /* how it was or is to be started */
     bool stopping;               /* TERM or KILL was asked for */
@@ -133,6 +145,7 @@ struct trial {
     unsigned takings;      /* jobs that read its files, see trial_job_done */
     struct timespec since; /* files of its working directory count from then on */
     bool watched;          /* see shared_files_begin */
+    bool follows_in_place; /* it is frozen, but earlier trials ran in place here */
     bool saw_loss;         /* parts of the work-dir were removed while it ran … */
     bool lost_files;       /* … and its own among them */
     bool files_cut;        /* the agent had to exit while it captured them */
@@ -200,6 +213,7 @@ struct agent {
     bool (*is_preempted)(void); /* the same */
     bool preempted;             /* it returned true once */
     bool no_space_told;
+    struct mono full_at; /* when a trial's failure last showed a full disk */
     agent_notice_fn notice;
     void *notice_ctx;
     const struct trial_observer *observer; /* NULL: none */
@@ -217,6 +231,7 @@ struct agent {
     struct err failure; /* see agent_fail */
     uint32_t slots;
     struct map_u64 write_watches;
+    struct in_place in_place;
     const struct lifetime *lifetime; /* as in agent_config */
     struct mono whole_job_start;     /* see agent_note_time_limit; 0 until then */
     uint64_t boot;
@@ -248,7 +263,6 @@ struct agent {
     uint64_t takings;         /* so far */
     uint64_t notes_shown[32]; /* keys of the latest notes on metrics … */
     size_t notes_shown_count; /* … and how many there were */
-    bool peer_counts_bytes;   /* its coordinator is older: report_truncate.c */
     bool spool_failed;        /* said once: the spool cannot be written */
     bool idle_gpus_told;      /* trials leave the job's GPUs idle */
     bool gpu_locks_warned;    /* GPUs cannot be claimed */
@@ -266,6 +280,7 @@ struct agent {
     struct recovery *recovery;      /* NULL: none of its files are left */
     struct scratch_pool *scratch;
     struct trial_env env;
+    struct recent_ports ports;
     char *holder;           /* as in struct msg_hello */
     char *variables;        /* as in struct msg_hello */
     char *io_buf;           /* OUTPUT_BUF_BYTES, for reading outputs */
@@ -314,14 +329,13 @@ char *attempt_name(const struct run_id *run_id, uint32_t attempt) MUST_USE;
 
 /* Opens spool and depot, and gives the core what they hold. */
 enum err_code
-agent_restore(struct agent *agent, uint64_t depot_bytes_max, struct err *err) MUST_USE;
+agent_restore(struct agent *agent, uint64_t depot_bytes_max, struct err *err);
 
 /* ---- work_dir.c ---- */
 
 /* bin/winnow → the helper, for `winnow log` inside trials; gives the folder.
  * Chooses tools_dir. */
-enum err_code
-work_dir_link(struct agent *agent, char **bin_out, struct err *err) MUST_USE;
+enum err_code work_dir_link(struct agent *agent, char **bin_out, struct err *err);
 /* Makes the work-dir again if somebody removed it or a part of it. */
 void work_dir_repair(struct agent *agent);
 /* Call about twice a second: repairs the work-dir of trials, refreshes claims. */
@@ -332,8 +346,8 @@ bool work_dir_spoils_start(struct trial *trial);
 /* The program has exited: true if files were removed under it, and it either failed or
  * was to leave results in files. */
 bool work_dir_spoils_end(struct trial *trial);
-/* The program has exited: true if it failed, and the disk is full or over quota.
- * Reports the first such failure. */
+/* The program has exited: true if it failed, and the disk has been full or over quota
+ * since its last report. Reports the first such failure. */
 bool work_dir_was_full(const struct trial *trial);
 
 /* ---- agent_effects.c ---- */
@@ -364,18 +378,17 @@ void agent_part_closed(void *ctx);
 /* ---- trial_gpus.c ---- */
 
 /* Sets gpu_mask to devices that no other trial on this machine has. ERR_AGAIN: wait. */
-enum err_code trial_gpus_claim(struct trial *trial, struct err *err) MUST_USE;
+enum err_code trial_gpus_claim(struct trial *trial, struct err *err);
 /* Tags the run if those are not the devices that the coordinator chose. */
 void trial_gpus_report(struct trial *trial);
 void trial_gpus_release(struct trial *trial);
 /* Warns once if such trials leave GPUs of the agent's job idle. */
 void trial_gpus_warn_idle(const struct trial *trial);
-/* Measures a running trial in a new sample, and warns if it is on the wrong device. */
+/* Warns if a new sample shows a running trial on the wrong device. */
 void trial_gpus_sampled(struct trial *trial);
 /* Call when the program reports metrics. */
 void trial_gpus_note_progress(struct trial *trial);
-/* Sets gpus.out_of_memory after a failure, and may suggest a fraction after a success.
- */
+/* Sets gpus.out_of_memory after a failure. */
 void trial_gpus_check_exit(struct trial *trial);
 
 /* ---- gpu_monitor.c ---- */
@@ -471,10 +484,8 @@ void artifacts_let_go(struct taking *taking);
 
 #define OUTPUT_BUF_BYTES ((size_t)64 * 1024)
 /* Takes the read end of a pipe (non-blocking). */
-enum err_code output_open(struct output *output,
-                          struct trial *trial,
-                          int fd,
-                          struct err *err) MUST_USE;
+enum err_code
+output_open(struct output *output, struct trial *trial, int fd, struct err *err);
 /* Reads what is left, flushes the partial line and closes. */
 void output_finish(struct output *output);
 /* Tells the core the points that were found, and the log what was remarked on them. */
@@ -507,9 +518,9 @@ void prepare_link(struct agent *agent);
 /* ---- trial_socket.c ---- */
 
 /* Listens; chooses the path. */
-enum err_code trial_socket_open(struct agent *agent, struct err *err) MUST_USE;
+enum err_code trial_socket_open(struct agent *agent, struct err *err);
 /* Listens again under the same path if somebody removed the socket. */
-enum err_code trial_socket_renew(struct agent *agent, struct err *err) MUST_USE;
+enum err_code trial_socket_renew(struct agent *agent, struct err *err);
 void trial_socket_close(struct agent *agent);
 /* Answers the should-stop requests whose decision has arrived or is overdue. */
 void trial_socket_poll(struct agent *agent);

@@ -92,7 +92,7 @@ size_t artifacts_deposit(struct agent *agent,
                          struct capture *capture,
                          struct agent_file *files)
 {
-    struct err err = { 0 };
+    struct err err = {};
     size_t len = 0;
     for (size_t i = 0; i < capture->files.len; i++) {
         struct captured *file = &capture->files.ptr[i];
@@ -189,9 +189,8 @@ static void taking_free(struct taking *taking)
     mem_free(taking);
 }
 
-static void taking_done(uv_work_t *work, int status)
+static void taking_done(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct taking *taking = container_of(work, struct taking, work);
     struct trial *trial = taking->trial;
     bool at_end = taking->as == NULL;
@@ -248,7 +247,7 @@ static struct taking *taking_start(struct taking request)
     struct agent *agent = taking->trial->agent;
     capture_init(&taking->capture, depot_new_dir(agent->depot), ++agent->takings,
                  depot_room(agent->depot), &agent->hurry);
-    if (taking->left != NULL && taking->trial->sweep->stages_files) {
+    if (taking->left != NULL) {
         choose_staging(taking);
     }
     taking->trial->takings++;

@@ -9,6 +9,7 @@
 #include "agent/observer.h"
 #include "agent/saves/engine/classify.h"
 #include "base/sys/fsx.h"
+#include "core/cause.h"
 #include "core/output_names.h"
 #include "core/promote.h"
 #include "core/spec/results.h"
@@ -23,7 +24,7 @@
 struct attempt_files {
     struct trial *trial;
     bool is_complete; /* a full disk may have truncated its files */
-    bool keeps_project, checks_code, will_resume;
+    bool keeps_project, keeps_in_place, checks_code, will_resume;
     char *checkpoint; /* the directory, if it is kept; else NULL */
     struct trial_manifest manifest;
     struct trial_writes writes;
@@ -38,7 +39,7 @@ struct attempt_files {
  * the other one, if somebody had looked at their date. */
 static struct timespec file_clock(void)
 {
-    struct timespec now = { 0 };
+    struct timespec now = {};
     IGNORE_ERR(clock_gettime(CLOCK_REALTIME_COARSE, &now), "the clock is there");
     return now;
 }
@@ -53,7 +54,7 @@ void attempt_files_settle(struct trial *trial)
     /* A copy has stamps, but they do not outlast this process. */
     bool needs_times = trial->project != NULL ? trial->resume != NULL
                                               : trial->sweep->spec->artifacts_len > 0;
-    struct timespec from = { 0 };
+    struct timespec from = {};
     IGNORE_ERR(clock_gettime(CLOCK_REALTIME, &from), "the clock is there");
     for (int i = 0;
          needs_times && i < SETTLE_MS_MAX && !timespec_is_before(from, file_clock());
@@ -142,20 +143,20 @@ static bool keeps_checkpoint(const struct trial *trial)
 {
     const struct helper_news *end = &trial->end;
     const struct sweep_spec *spec = trial->sweep->spec;
-    if (!trial->sweep->keeps_checkpoints
-        || (run_of_number(trial->key.trial).run != 1 && !spec->once)) {
+    if (!trial->sweep->keeps_checkpoints) {
         return false;
     }
-    if (spec->population != NULL && trial->is_pruned) {
-        return true; /* copies start from it */
+    if (spec->population != NULL
+        && (trial->is_pruned || (trial->stopping && !trial->agent->leaving))) {
+        return true; /* copies start from it, and it may be the best member */
     }
     bool stopped =
         trial->stopping
         && (end->term_sent || end->kill_sent || end->signalled || trial->told);
     /* A resumed trial that is pruned beyond its last step counts as finished. */
     bool may_win = objective_keeps_best(&spec->objective)
-                   || (spec->rules >= 11 && trial->resumed && trial->is_pruned
-                       && trial->is_paused && promoting_rule(&spec->stop) == NULL);
+                   || (trial->curve.continues && trial->is_pruned && trial->is_paused
+                       && promoting_rule(&spec->stop) == NULL);
     return stopped ? !trial->agent->leaving && may_win
                    : end->outcome == HELPER_OUTCOME_ENDED && end->exit_code == 0
                          && end->signal == 0;
@@ -189,6 +190,7 @@ struct attempt_files *attempt_files_create(struct trial *trial)
         .keeps_project = observer == NULL && trial->project != NULL
                          && trial->sweep->keeps_work_files && !will_resume(trial),
         .will_resume = will_resume(trial),
+        .keeps_in_place = trial->in_place != nullptr && in_place_end(trial),
         .checks_code = trial->code.needs_check,
     };
     if (observer == NULL && keeps_checkpoint(trial)) {
@@ -204,7 +206,8 @@ struct attempt_files *attempt_files_create(struct trial *trial)
     bool is_needed =
         (files.is_complete && shared_files_end(trial, &files.writes))
         || observer != NULL || trial->resume != NULL || files.checks_code
-        || files.checkpoint != NULL || scratch_has_artifacts(trial->scratch)
+        || files.keeps_in_place || files.checkpoint != NULL
+        || scratch_has_artifacts(trial->scratch)
         || trial->sweep->spec->artifacts_len > 0
         || (files.keeps_project && !work_copy_is_plainly_unchanged(trial->project));
     return is_needed ? mem_dup(&files, sizeof files) : NULL;
@@ -233,9 +236,9 @@ static void take_files(struct attempt_files *files, struct capture *capture)
         list_changes(files);
     }
     if (trial->resume != NULL) {
-        trial_resume_protect(trial, &files->manifest);
+        trial_resume_protect(trial, files->checkpoint != nullptr, &files->manifest);
     }
-    trial->has_saved |= spec->rules >= 10 && has_model_outside(&files->manifest);
+    trial->has_saved |= has_model_outside(&files->manifest);
     if (files->checks_code) {
         trial_code_check(&trial->code, &files->manifest, trial->project,
                          end->exit_code == 0 && !end->signalled);
@@ -254,6 +257,9 @@ static void take_files(struct attempt_files *files, struct capture *capture)
     }
     files->kept =
         capture_manifest(capture, &files->manifest, files->keeps_project ? spec : NULL);
+    if (files->keeps_in_place) {
+        in_place_take(trial, capture, &files->kept);
+    }
     /* A shared checkpoint directory outlasts the agent, so it can stay instead. */
     files->kept.lost_checkpoint =
         files->kept.lost_checkpoint && trial->sweep->checkpoint_path != NULL
@@ -307,9 +313,10 @@ static void report_outputs(struct attempt_files *files, const struct capture *ca
         const struct captured *file = &capture->files.ptr[i];
         if (file->kept != NULL && err->code == ERR_OK
             && text_has_head(file->path, OUTPUTS_DIR, '/')) {
-            err_set(err, ERR_FULL,
-                    "the agent could not store '%s': the attempt's log has the reason",
-                    file->path);
+            (void)err_set(
+                err, ERR_FULL,
+                "the agent could not store '%s': the attempt's log has the reason",
+                file->path);
         }
     }
     if (err->code != ERR_OK) {
@@ -334,8 +341,16 @@ void attempt_files_report(struct attempt_files *files, const struct capture *cap
     if (files->trial->resume != NULL) {
         trial_resume_report(files->trial);
     }
+    struct trial *trial = files->trial;
+    if (trial->checkpoint_dir != NULL
+        && (cause_is(trial->restart, CAUSE_READ_BACK)
+            || cause_is(trial->restart, CAUSE_CODE_EDITED))) {
+        checkpoint_unspare(
+            trial->checkpoint_dir); /* it must start from the beginning */
+        checkpoint_drop(trial->agent, trial->sweep, trial->key, &trial->run_id);
+    }
     if (files->is_complete) {
-        shared_files_report(files->trial, &files->manifest, &files->writes, capture);
+        shared_files_report(files->trial, &files->manifest, &files->writes);
     }
     if (files->pins != NULL) {
         report_outputs(files, capture);

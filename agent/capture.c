@@ -19,6 +19,7 @@
 
 #include "agent/depot.h"
 #include "agent/process/directories.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 #include "base/sys/read_at.h"
 #include "core/entry.h"
@@ -50,16 +51,16 @@ void capture_fail(struct capture *capture, const char *path, const struct err *e
 {
     leave_out(capture, path, err->msg);
     if (err->code == ERR_FULL && capture->no_space.code == ERR_OK) {
-        err_set(&capture->no_space, ERR_FULL, "'%s' is not stored: %s",
-                show_path(path).text, err->msg);
+        (void)err_set(&capture->no_space, ERR_FULL, "'%s' is not stored: %s",
+                      show_path(path).text, err->msg);
     }
 }
 
 /* For what errno says. */
 static void leave_out_errno(struct capture *c, const char *path, const char *why)
 {
-    struct err err = { 0 };
-    err_set_errno(&err, errno, "%s", why);
+    struct err err = {};
+    (void)err_set_errno(&err, errno, "%s", why);
     leave_out(c, path, err.msg);
 }
 
@@ -117,8 +118,8 @@ copy_once(const struct capture *c, int from, struct captured *file, struct err *
 static enum err_code
 copy_steady(struct capture *c, int from, struct captured *file, struct err *err)
 {
-    struct stat before = { 0 };
-    struct stat after = { 0 };
+    struct stat before = {};
+    struct stat after = {};
     for (int tries = 0; tries < TRIES_MAX; tries++) {
         enum err_code code = fstat(from, &before) == 0
                                  ? copy_once(c, from, file, err)
@@ -146,6 +147,13 @@ static void captured_fini(struct captured *file)
     }
     mem_free(file->kept);
     mem_free(file->path);
+}
+
+void capture_truncate(struct capture *capture, size_t len)
+{
+    while (capture->files.len > len) {
+        captured_fini(&capture->files.ptr[--capture->files.len]);
+    }
 }
 
 /* The file's bytes are in its place, or an error says why not. */
@@ -201,7 +209,7 @@ stage_file(struct capture *c, const char *from, bool moves, struct captured *fil
 static enum err_code
 stage_or_hash(struct capture *c, struct captured *file, struct err *err)
 {
-    struct stat status = { 0 };
+    struct stat status = {};
     AUTO_FD int fd = open(file->kept, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0 || fstat(fd, &status) != 0) {
         return err_set_errno(err, errno, "cannot be read");
@@ -221,10 +229,10 @@ stage_or_hash(struct capture *c, struct captured *file, struct err *err)
 static void file_copy(struct capture *c, int fd, const char *path)
 {
     struct captured file = file_named(c, path);
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = copy_steady(c, fd, &file, &err);
     code = code == ERR_OK ? stage_or_hash(c, &file, &err) : code;
-    c->room -= file.size < c->room ? file.size : c->room;
+    c->room -= MIN_OF(file.size, c->room);
     file_add(c, &file, code, &err);
 }
 
@@ -232,7 +240,7 @@ static void file_copy(struct capture *c, int fd, const char *path)
 static bool file_move(struct capture *c, const char *from, const char *path)
 {
     struct captured file = file_named(c, path);
-    struct err err = { 0 };
+    struct err err = {};
     if (rename(from, file.kept) != 0) {
         mem_free(mem_take(&file.kept));
         captured_fini(&file);
@@ -263,7 +271,7 @@ static bool file_link(struct capture *c, int fd, const char *path)
 static void file_write(struct capture *c, const char *text, const char *path)
 {
     struct captured file = file_named(c, path);
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = overlay_write(file.kept, str_from(text), &err);
     file_add(c, &file, code == ERR_OK ? stage_or_hash(c, &file, &err) : code, &err);
 }

@@ -52,6 +52,8 @@ void capture_init(struct capture *capture,
                   const atomic_bool *cancelled);
 /* Notes why the file with that path is not stored. */
 void capture_fail(struct capture *capture, const char *path, const struct err *err);
+/* Removes all files but the first `len`. */
+void capture_truncate(struct capture *capture, size_t len);
 /* Removes what nobody took over. */
 void capture_fini(struct capture *capture);
 
@@ -78,6 +80,6 @@ void capture_own(struct capture *capture, const char *path, const char *as);
 enum err_code capture_hashed(struct capture *capture,
                              const char *path,
                              const struct captured *file,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 #endif

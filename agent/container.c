@@ -13,11 +13,13 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "agent/helper/protocol.h"
 #include "agent/internal.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/sys/user.h"
 #include "base/text.h"
 #include "core/spec/sweep_spec.h"
 
@@ -132,7 +134,8 @@ static bool is_trials(const struct gpus *gpus, const char *entry)
            || str_starts(s, STR_LIT("MLFLOW_")) || gpus_is_variable(gpus, entry)
            || trial_env_is_threads(entry) || str_starts(s, STR_LIT("WANDB_SWEEP_"))
            || str_starts(s, STR_LIT("PYTHONUNBUFFERED="))
-           || trial_env_is_no_proxy(entry);
+           || trial_env_is_no_proxy(entry) || gpus_is_sharing_variable(entry)
+           || trial_port_is_variable(entry);
 }
 
 /* `--env NAME` takes the value from the client, which has all of them. */
@@ -176,7 +179,7 @@ static void add_wandb_variables(struct wrap *wrap,
                                 const struct trial_env *env,
                                 const struct trial_words *words)
 {
-    struct env_texts variables = { 0 };
+    struct env_texts variables = {};
     trial_wandb_variables(env, words, &variables);
     for (size_t i = 0; i < variables.len; i++) {
         add_variable(wrap, variables.items[i]);
@@ -201,6 +204,10 @@ static void add_user(struct wrap *wrap, enum container_user user)
         break;
     }
     add_pair(wrap, "--user", same);
+    /* The image has no account for this id, and PyTorch needs a name for its cache. */
+    AUTO_FREE char *name = user_name(getuid());
+    AUTO_FREE char *variable = mem_printf("USER=%s", name);
+    add_variable(wrap, variable);
 }
 
 /* AMD's devices belong to groups that the user is in, here but not there. */
@@ -278,6 +285,10 @@ static void add_docker_head(struct wrap *wrap,
     if (words->gpu_mask != 0) {
         add_gpus(wrap, env->gpus, environment);
     }
+    /* Data loaders pass batches through /dev/shm. This is Linux's default limit. */
+    AUTO_FREE char *shared =
+        mem_printf("%llub", (unsigned long long)uv_get_total_memory() / 2);
+    add_pair(wrap, "--shm-size", shared);
     if (words->spec->run.resources.memory_bytes > 0) {
         add_memory(wrap, words->spec->run.resources.memory_bytes);
     }

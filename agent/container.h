@@ -14,6 +14,6 @@
 enum err_code container_wrap(struct trial_launch *launch,
                              const struct trial_env *env,
                              const struct trial_words *words,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 #endif

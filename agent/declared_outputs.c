@@ -52,7 +52,7 @@ enum err_code declared_outputs_clear(const struct trial *trial, struct err *err)
                           "the trial has no working copy: set project.copy to true");
         code = code == ERR_OK ? fsx_remove_tree(path, err) : code;
         if (code != ERR_OK) {
-            err_wrap(err, "output '%s'", name);
+            (void)err_wrap(err, "output '%s'", name);
             return code;
         }
     }
@@ -165,10 +165,10 @@ static enum err_code store_output(const struct trial *trial,
     } else if ((code = data_store(path, temp, &version, err)) == ERR_OK) {
         code = add_artifact(capture, output->path, temp, &version, pin, err);
     } else if (code == ERR_TOOBIG) {
-        err_set(err, code,
-                "it is too large for a package: declare it as {path: %s, shared: "
-                "DIRECTORY}, with a directory that all machines can access",
-                output->path);
+        (void)err_set(err, code,
+                      "it is too large for a package: declare it as {path: %s, shared: "
+                      "DIRECTORY}, with a directory that all machines can access",
+                      output->path);
     }
     IGNORE_ERR(fsx_remove_tree(temp, NULL), "it only takes space");
     json_put_str(pin, "hash", version.hash.hex);
@@ -200,7 +200,7 @@ enum err_code declared_outputs_take(const struct trial *trial,
         json_push(pins, pin);
         enum err_code code = store_output(trial, &spec->outputs[i], capture, pin, err);
         if (code != ERR_OK) {
-            err_wrap(err, "cannot store the output '%s'", spec->outputs[i].path);
+            (void)err_wrap(err, "cannot store the output '%s'", spec->outputs[i].path);
             return code;
         }
     }

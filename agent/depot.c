@@ -17,6 +17,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "base/str.h"
 #include "base/sys/dir.h"
@@ -162,7 +163,7 @@ uint64_t depot_room(const struct depot *depot)
         return room;
     }
     free -= free / SPARE_PART;
-    return free < room ? free : room;
+    return MIN_OF(free, room);
 }
 
 /* `path` becomes `to`, whose folder may be missing. */
@@ -218,7 +219,7 @@ void depot_drop(struct depot *depot, const struct blob_hash *hash)
     uint64_t size = size_of(path);
     mem_free(map_str_del(&depot->files, str_from(hash->hex)));
     depot_unlink(path);
-    depot->bytes -= size < depot->bytes ? size : depot->bytes;
+    depot->bytes -= MIN_OF(size, depot->bytes);
 }
 
 void depot_each(const struct depot *depot, uint64_t after, depot_file_fn fn, void *ctx)
@@ -241,7 +242,7 @@ uint64_t depot_newest(const struct depot *depot)
     void *value = NULL;
     while (map_str_next(&depot->files, &pos, NULL, &value)) {
         const struct depot_file *file = value;
-        newest = file->number > newest ? file->number : newest;
+        newest = MAX_OF(file->number, newest);
     }
     return newest;
 }

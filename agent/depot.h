@@ -26,7 +26,7 @@ enum err_code depot_open(const char *dir,
                          depot_found_fn found,
                          void *ctx,
                          struct depot **depot_out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* NULL allowed. The files stay. */
 void depot_close(struct depot *depot);
 
@@ -38,7 +38,7 @@ uint64_t depot_room(const struct depot *depot);
 enum err_code depot_add(struct depot *depot,
                         const struct blob_hash *hash,
                         const char *path,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 /* Up to n bytes at offset; what was read, or -1. */
 ssize_t depot_read(const struct depot *depot,
                    const struct blob_hash *hash,
@@ -59,7 +59,7 @@ void depot_each(const struct depot *depot, uint64_t after, depot_file_fn fn, voi
 uint64_t depot_newest(const struct depot *depot);
 
 /* Makes its folders again, after somebody removed them with the files. */
-enum err_code depot_renew(struct depot *depot, struct err *err) MUST_USE;
+enum err_code depot_renew(struct depot *depot, struct err *err);
 
 /* Removes an entry, and the staged file that it links to. */
 void depot_unlink(const char *path);

@@ -90,7 +90,7 @@ static enum err_code send_question(const struct forwards *forwards,
     request.verb = verb;
     request.args = what->args;
     request.attempt =
-        wire_key_write(&key, trial != NULL ? trial->key : (struct attempt_key){ 0 });
+        wire_key_write(&key, trial != NULL ? trial->key : (struct attempt_key){});
     enum err_code code = codec_pack(&env, &data, &len, NULL);
     return code == ERR_OK ? transport_send(agent->transport, agent->peer, data, len)
                           : code;
@@ -158,7 +158,7 @@ void forward_ask(struct forwards *forwards, const struct forward_question *what)
     question->what = *what;
     question->seq = agent_core_reported(forwards->agent->core, what->serial);
     question->since = clock_mono();
-    question->answer = STRBUF_INIT(ANSWER_BYTES_MAX);
+    question->answer = STRBUF_INIT(what->is_own ? SIZE_MAX / 2 : ANSWER_BYTES_MAX);
     map_u64_set(&forwards->open, number, question);
     forwards->bytes += strlen(what->args);
     if (forwards->closed != NULL) {

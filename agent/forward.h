@@ -32,6 +32,7 @@ struct forward_question {
     const char *verb; /* of coordinator/requests/requests.h; borrowed for good */
     char *args;       /* taken */
     bool repeatable;  /* it changes nothing */
+    bool is_own;      /* the agent asks, and takes a response of any size */
     forward_done_fn done;
     void *ctx;
 };

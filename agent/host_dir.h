@@ -17,9 +17,8 @@ const char *host_dir(void);
 void host_dir_take_share(struct resources_found *resources);
 
 /* Marks a trial's checkpoint directory as this agent's. */
-enum err_code host_dir_claim(const char *work_dir,
-                             const char *checkpoint_dir,
-                             struct err *err) MUST_USE;
+enum err_code
+host_dir_claim(const char *work_dir, const char *checkpoint_dir, struct err *err);
 /* Removes that mark. False: the directory is another agent's now. */
 bool host_dir_release(const char *work_dir, const char *checkpoint_dir);
 

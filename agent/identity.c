@@ -19,6 +19,7 @@
 #include "agent/process/predecessor.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
@@ -80,7 +81,7 @@ static char *id_make(const char *name, size_t len)
 static char *id_of_host(const char *host)
 {
     size_t len = strcspn(host, ".");
-    return id_make(host, len < 60 ? len : 60);
+    return id_make(host, MIN_OF(len, 60));
 }
 
 /* A key whose name leaves no room for digits serves one agent. */

@@ -17,10 +17,8 @@ struct identity {
 /* Locks `wanted`, or the first of wanted-2, wanted-3, … that no other agent uses, and
  * makes it if needed: tasks of a batch system start in one folder. *dir_out is absolute
  * and owned; the lock goes with its descriptor. ERR_LOCKED: all are used. */
-enum err_code identity_lock(const char *wanted,
-                            char **dir_out,
-                            int *lock_fd_out,
-                            struct err *err) MUST_USE;
+enum err_code
+identity_lock(const char *wanted, char **dir_out, int *lock_fd_out, struct err *err);
 
 /* The same for the work-dir of a coordinator's own agent. Holding the home is what
  * keeps other hosts out, so what an agent of another host left is taken over
@@ -29,12 +27,10 @@ enum err_code identity_lock(const char *wanted,
 enum err_code identity_lock_in_home(const char *wanted,
                                     char **dir_out,
                                     int *lock_fd_out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 /* Locks exactly that directory. */
-enum err_code identity_lock_one(const char *dir,
-                                bool in_home,
-                                int *lock_fd_out,
-                                struct err *err) MUST_USE;
+enum err_code
+identity_lock_one(const char *dir, bool in_home, int *lock_fd_out, struct err *err);
 /* Call every CLAIM_REFRESH_MS, or CLAIM_HOME_REFRESH_MS: see base/sys/claim.h. */
 void identity_refresh_lock(const char *work_dir);
 void identity_unlock(const char *work_dir, int lock_fd);
@@ -60,22 +56,22 @@ enum err_code identity_open(const char *work_dir,
                             const char *host,
                             bool in_home,
                             struct identity *identity,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* Frees the strings. */
 void identity_fini(struct identity *identity);
 /* Makes again what identity_open made, after somebody removed it. */
 enum err_code identity_mend(const char *work_dir,
                             const char *agent_id,
                             uint64_t boot,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* Remembers what a coordinator calls the agent. */
 enum err_code identity_set_id(const char *work_dir,
                               const char *agent_id,
                               uint64_t boot,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* Remembers the home. */
 enum err_code
-identity_set_home(const char *work_dir, const char *home_id, struct err *err) MUST_USE;
+identity_set_home(const char *work_dir, const char *home_id, struct err *err);
 
 /* The real path of a directory that belongs to this user (owned), or NULL. */
 char *identity_own_dir(const char *dir) MUST_USE;

@@ -157,6 +157,8 @@ class TrialFinder:
         origin = into_copy(spec.origin)
         locations = [into_copy(path) for path in spec.submodule_search_locations or ()]
         real = os.path.realpath(origin)
+        if "WINNOW_IN_PLACE" in os.environ:  # The write log must see an edit behind its bytecode.
+            open(real, "rb").close()
         checkout = None if is_within(real, self.project) else self.checkout_of(real)
         sent = self.in_sent_project(real, checkout) if checkout and IS_SENT else None
         if sent:  # the checkout may have compiled modules

@@ -38,15 +38,14 @@ void attempt_files_destroy(struct attempt_files *files);
 
 /* Before the program starts: removes what the project has under the outputs' names, so
  * that it is never taken for a result, and creates their parent directories. */
-enum err_code declared_outputs_clear(const struct trial *trial,
-                                     struct err *err) MUST_USE;
+enum err_code declared_outputs_clear(const struct trial *trial, struct err *err);
 
 /* After it has exited: adds each output to the capture, or moves it to its shared
  * directory, and appends its pin to the array `pins`. The error names the output. */
 enum err_code declared_outputs_take(const struct trial *trial,
                                     struct capture *capture,
                                     json_t *pins,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* ---- logged_param.c: checks the values that a program logs for its searched
  * parameters.
@@ -105,14 +104,6 @@ void recovery_poll(struct agent *agent);
 /* For agent_close. What was not delivered stays for the next process. */
 void recovery_close(struct agent *agent);
 
-/* ---- report_truncate.c: adapts reports for coordinators of an earlier release. */
-
-/* A coordinator that counts bytes instead of characters rejects a report with too long
- * a string, and all later ones. This truncates such strings; a name gets a hash suffix,
- * so that distinct names stay distinct. May replace *data. True: something was
- * truncated. */
-bool report_truncate(uint8_t **data, size_t *len) MUST_USE;
-
 /* ---- secrets.c: an agent's part in `secrets`: it tells which variables it has, and
  * masks their values in what its trials report. Their output is masked in output.c. */
 
@@ -133,9 +124,8 @@ void secrets_mask_event(const struct agent *agent,
 void masked_texts_fini(struct masked_texts *texts);
 
 /* Replaces the arguments of an MLflow request by a masked copy. */
-enum err_code secrets_mask_request(const struct secret_mask *mask,
-                                   json_t **args,
-                                   struct err *err) MUST_USE;
+enum err_code
+secrets_mask_request(const struct secret_mask *mask, json_t **args, struct err *err);
 
 /* ---- trial_advice.c: decides whether a program that exits by itself was pruned:
  * because it logged that state, or because it followed the advice of `winnow
@@ -178,10 +168,10 @@ struct trial_data *trial_data_create(const struct trial *trial,
 enum err_code trial_data_take_checkpoint(struct trial *trial,
                                          bool fresh,
                                          struct checkpoint *out,
-                                         struct err *err) MUST_USE;
+                                         struct err *err);
 /* Before the program starts: makes private copies, and fails if an input has changed
  * since it was prepared. Any thread. */
-enum err_code trial_data_ready(const struct trial *trial, struct err *err) MUST_USE;
+enum err_code trial_data_ready(const struct trial *trial, struct err *err);
 /* After the program has exited: looks for changes on the thread pool. If there is one,
  * it sets the trial's `input_change` and discards its checkpoint. Then calls `done`,
  * unless the trial was abandoned; without inputs it does so immediately. */
@@ -198,16 +188,15 @@ struct trial_inputs;
  * Such a repeat gets a copy, and treats all existing files as older than its sweep. */
 bool trial_would_replace_first_run(const struct trial *trial);
 /* Where it works; it gets a copy of the project if the sweep needs that. */
-enum err_code trial_work_dir_take(struct trial *trial,
-                                  const char **dir_out,
-                                  struct err *err) MUST_USE;
+enum err_code
+trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err);
 /* Makes that copy. Blocking; any thread. */
-enum err_code trial_work_dir_make(struct trial *trial, struct err *err) MUST_USE;
+enum err_code trial_work_dir_make(struct trial *trial, struct err *err);
 
 /* Decides the files, and adds their paths to `words`. NULL if it needs none. */
 struct trial_inputs *trial_inputs_create(struct trial_words *words) MUST_USE;
 /* Writes them, once the working directory exists. Any thread. */
-enum err_code trial_inputs_write(struct trial *trial, struct err *err) MUST_USE;
+enum err_code trial_inputs_write(struct trial *trial, struct err *err);
 /* The program has started: keeps its config file as an artifact. */
 void trial_inputs_keep(struct trial *trial);
 /* The program has exited: warns if it succeeded without reading its config file. */
@@ -215,18 +204,16 @@ void trial_inputs_check(struct trial *trial);
 /* NULL allowed. */
 void trial_inputs_destroy(struct trial_inputs *inputs);
 
-/* ---- trial_resume.c: passes an attempt's events to agent/saves/, which checks their
- * order. From trial_resume_restore on, they need trial->resume. */
+/* ---- saves/attempt/trial_resume.c: passes an attempt's events to the saves, which
+ * check their order. From trial_resume_restore on, they need trial->resume. */
 
 struct stop_sample;
 struct trial_resume;
 struct capture;
 
-/* Sets `resume`, `resumed` and `checkpoint_dir`, or else `copy_err`. Then calls `done`,
+/* Sets `resume`, `curve` and `checkpoint_dir`, or else `copy_err`. Then calls `done`,
  * perhaps immediately, unless the trial was abandoned. */
 void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial));
-/* For `resumed` in rec_started. */
-bool trial_resume_keeps_curve(const struct trial *trial);
 void trial_resume_place_copy(struct trial *trial);
 const char *trial_artifacts_dir(const struct trial *trial);
 void trial_resume_add_words(struct trial *trial, struct trial_words *words);
@@ -235,7 +222,7 @@ bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *poin
 /* Its reports, and its files at the last poll. Open files there count as a model. */
 struct stop_sample trial_resume_sample(const struct trial *trial);
 /* After attempt_files_settle. Blocking; any thread. */
-enum err_code trial_resume_restore(struct trial *trial, struct err *err) MUST_USE;
+enum err_code trial_resume_restore(struct trial *trial, struct err *err);
 /* Call about twice a second: takes snapshots of complete saves. */
 void trial_resume_poll(struct agent *agent);
 void trial_resume_exited(struct trial *trial);
@@ -243,7 +230,9 @@ void trial_resume_exited(struct trial *trial);
  * the next two block, and run on any thread. */
 bool trial_resume_save(struct trial *trial);
 /* Corrects which files the capture may move, and marks the cut ones. */
-void trial_resume_protect(const struct trial *trial, struct trial_manifest *manifest);
+void trial_resume_protect(const struct trial *trial,
+                          bool keeps_checkpoint,
+                          struct trial_manifest *manifest);
 void trial_resume_vacate(struct trial *trial);
 /* May set `restart`. */
 void trial_resume_report(struct trial *trial);
@@ -325,6 +314,8 @@ void trial_wandb_report(struct trial *trial);
 void shared_files_begin(struct trial *trial);
 /* After an attempt in a copy: warns if that did not isolate it. */
 void shared_files_check_copy(struct trial *trial);
+/* Reports the user's files that the attempt has saved below `project`. */
+void shared_files_report_backup(struct trial *trial, const char *project);
 /* After an attempt: whether there is anything to read. */
 bool shared_files_end(struct trial *trial, struct trial_writes *writes);
 /* Adds what a watched attempt changed outside its copy. Blocking; any thread. */
@@ -335,7 +326,6 @@ void shared_files_read(const struct trial *trial,
                        struct trial_writes *writes);
 void shared_files_report(struct trial *trial,
                          const struct trial_manifest *manifest,
-                         struct trial_writes *writes,
-                         const struct capture *capture);
+                         struct trial_writes *writes);
 
 #endif

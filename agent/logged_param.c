@@ -16,8 +16,10 @@ void logged_param_check(struct trial *trial, const char *name, const char *value
         return;
     }
     const struct space *space = trial->sweep->spec->space;
-    int32_t i = space_find(space, name);
-    double v = i >= 0 && trial->start.x != NULL ? trial->start.x[i] : (double)NAN;
+    int32_t i = space_find_all(space, name);
+    double v = i >= 0 && trial->start.x != NULL
+                   ? space_at(space, (size_t)i, trial->start.x)
+                   : (double)NAN;
     const struct taken_param *taken = taken_params_find(&trial->taken, name);
     if (taken != NULL) {
         space = taken->space;

@@ -315,12 +315,11 @@ void trial_record_points(struct trial *trial,
                          const struct agent_point *points,
                          size_t len)
 {
-    struct metric_points kept = { 0 };
+    struct metric_points kept = {};
     if (len > 0) {
         trial_gpus_note_progress(trial);
     }
     vec_reserve(&kept.items, len);
-    trial->duplicates.keeps_both = trial->sweep->spec->rules < 5;
     for (size_t i = 0; i < len; i++) {
         duplicates_add(&trial->duplicates, source, &points[i], &kept);
     }
@@ -392,14 +391,9 @@ static void tell_log(struct trial *trial, uint64_t log_size_before)
     }
 }
 
-static bool keeps_state(const struct trial *trial)
-{
-    return trial->checkpoint_dir != NULL && trial->sweep->spec->rules >= 4;
-}
-
 static void save_state(const struct trial *trial, bool ended)
 {
-    if (keeps_state(trial)) {
+    if (trial->checkpoint_dir != NULL) {
         AUTO_FREE char *state = metric_names_save(trial->names, ended);
         checkpoint_save_state(trial->checkpoint_dir, state);
     }
@@ -407,7 +401,7 @@ static void save_state(const struct trial *trial, bool ended)
 
 void trial_metrics_resume(struct trial *trial)
 {
-    if (trial->resumed && keeps_state(trial)) {
+    if (trial->curve.continues) {
         AUTO_STRBUF struct strbuf state = STRBUF_INIT(JSON_BYTES_MAX);
         checkpoint_read_state(trial->checkpoint_dir, &state);
         metric_names_resume(trial->names, str_from(strbuf_cstr(&state)));
@@ -427,15 +421,15 @@ void trial_metrics_end(struct trial *trial)
     uint64_t before = trial->log.size;
     struct metric_note note;
     size_t next = 0;
-    struct metric_points waiting = { 0 };
+    struct metric_points waiting = {};
     duplicates_finish(&trial->duplicates, &waiting);
     feed_points(trial, &waiting, false);
-    while (trial->resumed && keeps_state(trial)
+    while (trial->curve.continues
            && metric_names_resume_warning(trial->names, &next, &note)) {
         report_note(trial, &note);
         mem_free(note.text);
     }
-    trial->sweep->series.completed |= ran_to_its_end(trial) && !trial->resumed;
+    trial->sweep->series.completed |= ran_to_its_end(trial) && !trial->curve.continues;
     save_state(trial, true);
     tell_log(trial, before);
 }
@@ -600,15 +594,10 @@ void outputs_end(struct trial *trial)
     tell_unsearched(trial);
 }
 
-static bool may_outlive_a_crash(const struct trial *trial)
-{
-    return trial->checkpoint_dir != NULL && trial->sweep->spec->rules >= 10;
-}
-
 void outputs_poll(struct agent *agent)
 {
     /* Reporting may remove trials, so they are collected first. */
-    AUTO_VEC VEC(uint64_t) due = { 0 };
+    AUTO_VEC VEC(uint64_t) due = {};
     size_t pos = 0;
     void *item = NULL;
     int64_t time_ms = clock_wall().ms;
@@ -618,7 +607,7 @@ void outputs_poll(struct agent *agent)
         if (!trial->gone && metric_names_take_advance(trial->names, time_ms)) {
             save_state(trial, false);
         }
-        if (trial->points.items.len > 0 || may_outlive_a_crash(trial)) {
+        if (trial->points.items.len > 0 || trial->checkpoint_dir != NULL) {
             vec_push(&due, trial->serial);
         }
     }
@@ -628,7 +617,7 @@ void outputs_poll(struct agent *agent)
             hold_printed_points(trial);
             trial_tell_found(trial);
         } else if (trial != NULL) {
-            struct metric_points waiting = { 0 };
+            struct metric_points waiting = {};
             duplicates_tick(&trial->duplicates, time_ms, &waiting);
             feed_points(trial, &waiting, false);
         }

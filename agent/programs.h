@@ -16,7 +16,7 @@ struct programs {
 /* Needs programs_fini, also after an error. */
 enum err_code programs_find(const struct agent_config *config,
                             struct programs *programs,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 void programs_fini(struct programs *programs);
 
 #endif

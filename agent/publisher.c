@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
@@ -86,7 +87,7 @@ temp_commit(FILE *file, const char *temp, const char *path, struct err *err)
     bool ok = fflush(file) == 0 && ferror(file) == 0 && fsync(fileno(file)) == 0;
     ok = fclose(file) == 0 && ok;
     if (err->code == ERR_OK && (!ok || rename(temp, path) != 0)) {
-        err_set_errno(err, errno, "cannot write '%s'", path);
+        (void)err_set_errno(err, errno, "cannot write '%s'", path);
     }
     if (err->code != ERR_OK) {
         unlink(temp);
@@ -101,7 +102,7 @@ static void write_log(FILE *file, const struct log_range *range)
     uint64_t at = range->from;
     while (at < range->log.size) {
         uint64_t want = range->log.size - at;
-        want = want < AGENT_LOG_PIECE_MAX ? want : AGENT_LOG_PIECE_MAX;
+        want = MIN_OF(want, AGENT_LOG_PIECE_MAX);
         ssize_t n = pread(range->fd, bytes, (size_t)want, (off_t)at);
         AUTO_FREE uint8_t *data = NULL;
         size_t len = 0;
@@ -161,7 +162,7 @@ static enum err_code copy_file(struct job *job, const struct file_copy *copy)
         n = read(from, bytes, COPY_BYTES);
     } while (n > 0 && fwrite(bytes, 1, (size_t)n, file) == (size_t)n);
     if (n < 0) {
-        err_set_errno(&job->err, errno, "cannot read '%s'", copy->path);
+        (void)err_set_errno(&job->err, errno, "cannot read '%s'", copy->path);
     }
     return temp_commit(file, temp, path, &job->err);
 }
@@ -187,7 +188,7 @@ static void add_report(void *ctx, uint64_t id)
 {
     struct job *job = ctx;
     struct report_copy copy = { .data = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     if (spool_read(job->publisher->agent->spool, id, &copy.data, &copy.len, &err)
         == ERR_OK) {
         vec_push(&job->reports, copy);
@@ -280,9 +281,8 @@ static void job_end(struct job *job)
     }
 }
 
-static void after_files(uv_work_t *work, int status)
+static void after_files(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct job *job = container_of(work, struct job, work);
     job->publisher->copying--;
     if (job->err.code != ERR_OK) {
@@ -293,12 +293,11 @@ static void after_files(uv_work_t *work, int status)
 
 static void mark_raise(uint64_t *mark, uint64_t to)
 {
-    *mark = to > *mark ? to : *mark;
+    *mark = MAX_OF(to, *mark);
 }
 
-static void after_bundle(uv_work_t *work, int status)
+static void after_bundle(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct job *job = container_of(work, struct job, work);
     struct publisher *publisher = job->publisher;
     publisher->writing--;
@@ -352,8 +351,8 @@ static bool is_due(const struct publisher *publisher, struct mono now)
 {
     const struct agent *agent = publisher->agent;
     int64_t interval_ms = mono_diff_ms(now, publisher->alone_since) / INTERVAL_FRACTION;
-    interval_ms = interval_ms < INTERVAL_MS_MIN ? INTERVAL_MS_MIN : interval_ms;
-    interval_ms = interval_ms > INTERVAL_MS_MAX ? INTERVAL_MS_MAX : interval_ms;
+    interval_ms = MAX_OF(INTERVAL_MS_MIN, interval_ms);
+    interval_ms = MIN_OF(INTERVAL_MS_MAX, interval_ms);
     bool ended = agent->ended_report > publisher->report_mark && !publisher->failing;
     return ended || mono_diff_ms(now, publisher->last) >= interval_ms;
 }

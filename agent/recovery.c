@@ -132,9 +132,8 @@ static void deliver(struct recovery *recovery)
     agent_feed(recovery->agent, &event);
 }
 
-static void capture_done(uv_work_t *work, int status)
+static void capture_done(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct recovery *recovery = container_of(work, struct recovery, work);
     struct agent *agent = recovery->agent;
     bool cancelled = agent->closing || atomic_load(&agent->hurry);

@@ -74,6 +74,7 @@ restore_one(struct agent *agent, const struct restored *restored, struct map_str
                                     .bytes = restored->bytes,
                                     .has_started = restored->meta.has_started,
                                     .has_ended = restored->meta.has_ended,
+                                    .has_result = restored->meta.has_result,
                                     .log_size = file_size(log) };
     agent_feed_one(agent, &event);
 }
@@ -82,7 +83,7 @@ restore_one(struct agent *agent, const struct restored *restored, struct map_str
 static enum err_code spool_restore(struct agent *agent, struct err *err)
 {
     AUTO_FREE char *path = fsx_path_join(agent->work_dir, "spool");
-    struct restored_list list = { 0 };
+    struct restored_list list = {};
     uint64_t torn = 0;
     enum err_code code = spool_open(path, on_found, &list, &agent->spool, &torn, err);
     if (code != ERR_OK) {
@@ -93,7 +94,7 @@ static enum err_code spool_restore(struct agent *agent, struct err *err)
         log_warn("spool.torn", "path=%s bytes=%llu action=cut", path,
                  (unsigned long long)torn);
     }
-    struct map_str names = { 0 };
+    struct map_str names = {};
     for (size_t i = 0; i < list.items.len; i++) {
         restore_one(agent, &list.items.ptr[i], &names);
     }

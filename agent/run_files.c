@@ -103,7 +103,7 @@ run_files_list(const struct run_files *files, const char *run, const char *folde
     size_t pos = 0;
     const char *key = NULL;
     void *file = NULL;
-    VEC(struct entry) entries = { 0 };
+    VEC(struct entry) entries = {};
     json_t *answer = json_object();
     AUTO_FREE char *top =
         folder[0] != '\0' ? mem_printf("%s/%s", run, folder) : mem_strdup(run);

@@ -6,10 +6,9 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "agent/capture.h"
 #include "agent/helper/writes.h"
 #include "agent/prepare/code_use.h"
-#include "base/shell_word.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 #include "core/spec/project_path.h"
 #include "core/work_files.h"
@@ -41,6 +40,12 @@ static bool is_as_by_hand(const struct trial *trial)
     return runs_alone(trial)
            && (spec->project.copying == PROJECT_COPYING_OFF
                || spec->keep_files.best == 0 || runs_optuna_script(trial));
+}
+
+/* Then agent/in_place.c sees all trials that it may overlap. */
+static bool is_guarded(const struct trial *trial)
+{
+    return trial->in_place != nullptr && trial->agent->preparer.in_place;
 }
 
 static struct write_watch *watch_of(const struct trial *trial)
@@ -182,6 +187,14 @@ static void warn_of_collision(struct trial *trial,
 {
     AUTO_FREE char *top = users_top(trial);
     const struct trial_file *logged = manifest_find(manifest, PLACE_OUTSIDE, real);
+    bool is_logged =
+        logged != NULL || map_str_has(&watch_of(trial)->shared.by_name, str_from(real));
+    /* The best trial's version is stored. But `artifacts` takes whichever is there. */
+    if (is_guarded(trial) && is_logged && text_has_head(real, top, '/')
+        && (trial->sweep->spec->artifacts_len == 0 || runs_alone(trial))) {
+        return;
+    }
+    watch_of(trial)->has_reported = true;
     AUTO_FREE char *name = short_name(real, top);
     AUTO_FREE char *advice =
         remedy(trial, name, logged != NULL ? logged->name : real, top);
@@ -189,61 +202,33 @@ static void warn_of_collision(struct trial *trial,
         "'%s' was overwritten by several trials, so it may not be the best trial's%s; "
         "%s",
         show_path(name).text,
-        runs_alone(trial) ? "" : ", and concurrent trials may read each other's",
+        runs_alone(trial) || (is_guarded(trial) && is_logged)
+            ? ""
+            : ", and concurrent trials may read each other's",
         advice);
     trial_set_tag(trial, TAG_FILES_SHARED, text);
 }
 
-/* False if the command would not fetch all of the files. */
-static bool add_fetch_command(const struct trial *trial,
-                              const struct repeated_files *files,
-                              const struct capture *capture,
-                              struct strbuf *out)
+static void warn_of_repeat(struct trial *trial, const struct repeated_files *files)
 {
-    uint64_t stored = 0;
-    strbuf_addf(out, "winnow artifacts %.8s/best ", trial->sweep->sweep_id);
-    for (size_t i = 0; i < files->len; i++) {
-        AUTO_FREE char *name = fsx_path_join(WORK_FILES_DIR, files->names[i]);
-        for (size_t k = 0; k < capture->files.len; k++) {
-            const struct captured *file = &capture->files.ptr[k];
-            stored +=
-                strcmp(file->path, name) == 0 || text_has_head(file->path, name, '/')
-                    ? file->size
-                    : 0;
-        }
-        shell_word_add(name, "\n", out);
-        strbuf_adds(out, " ");
-    }
-    strbuf_adds(out, "--into ");
-    shell_word_add(trial->sweep->root, "\n", out);
-    return stored >= files->size;
-}
-
-static void warn_of_repeat(struct trial *trial,
-                           const struct repeated_files *files,
-                           const struct capture *capture)
-{
-    AUTO_STRBUF struct strbuf command = STRBUF_INIT(SIZE_MAX / 2);
-    bool can_fetch = add_fetch_command(trial, files, capture, &command);
     AUTO_FREE char *text = mem_printf(
         "several trials created the same '%s'%s (%.0f MB). If the program reuses such "
-        "data, "
-        "and it is no checkpoint, put it into the project once%s: %s",
+        "data, and it depends on no parameter, list it or its directory in "
+        "`project.shared`",
         show_path(files->names[0]).text, files->len > 1 ? " and files beside it" : "",
-        (double)files->size / 1e6,
-        trial->sweep->package.hex[0] != '\0' ? " (agents get it after `winnow edit`)"
-                                             : "",
-        can_fetch ? strbuf_cstr(&command) : "prepare it there by hand");
-    trial_set_tag(trial, can_fetch ? TAG_FILES_REUSABLE : TAG_FILES_REPEATED, text);
+        (double)files->size / 1e6);
+    trial_set_tag(trial, TAG_FILES_REPEATED, text);
 }
 
-/* The cells of a matrix run at once, even if each has one trial at a time. */
+/* The cells of a matrix run at once, even if each has one trial at a time. A single
+ * command's files are not stored, so its model may be lost. */
 static void warn_of_other_sweep(struct trial *trial, const struct file_versions *shared)
 {
     const char *real = write_watches_overlap(&trial->agent->write_watches,
                                              trial->key.sweep, shared, trial->since);
     struct write_watch *watch = watch_of(trial);
-    if (real != NULL && !watch->has_reported && trial->agent->slots > 1) {
+    if (real != NULL && !watch->has_reported && trial->agent->slots > 1
+        && (!is_guarded(trial) || trial->sweep->spec->once)) {
         AUTO_FREE char *text = mem_printf(
             "'%s' was written by concurrent trials of different cells or sweeps, so "
             "they may have read each other's; write to {artifacts}, or pass --slots 1",
@@ -255,15 +240,13 @@ static void warn_of_other_sweep(struct trial *trial, const struct file_versions 
 
 void shared_files_report(struct trial *trial,
                          const struct trial_manifest *manifest,
-                         struct trial_writes *writes,
-                         const struct capture *capture)
+                         struct trial_writes *writes)
 {
     struct write_watch *watch = watch_of(trial);
     const char *collided =
         text_or(file_versions_collision(&writes->shared, &watch->shared),
                 file_versions_collision(&writes->scanned, &watch->scanned));
     if (collided != NULL && !watch->has_reported && !is_as_by_hand(trial)) {
-        watch->has_reported = true;
         warn_of_collision(trial, collided, manifest);
     }
     struct repeated_files repeated;
@@ -276,7 +259,7 @@ void shared_files_report(struct trial *trial,
     file_versions_merge(&watch->scanned, &writes->scanned);
     warn_of_other_sweep(trial, &writes->shared);
     if (repeats) {
-        warn_of_repeat(trial, &repeated, capture);
+        warn_of_repeat(trial, &repeated);
     }
 }
 
@@ -285,7 +268,7 @@ read_note(const struct trial *trial, const char *name, char real[PATH_BYTES_MAX 
 {
     AUTO_FREE char *note = mem_printf("%s%s", trial->scratch->dir, name);
     ssize_t len = readlink(note, real, PATH_BYTES_MAX);
-    real[len > 0 ? len : 0] = '\0';
+    real[MAX_OF(len, 0)] = '\0';
     return len > 0;
 }
 
@@ -315,13 +298,19 @@ void shared_files_check_copy(struct trial *trial)
             show_path(text_base_name(real)).text);
         trial_set_tag(trial, TAG_FILES_SHARED, text);
     }
+    shared_files_report_backup(trial, work_copy_original(trial->project));
+}
+
+void shared_files_report_backup(struct trial *trial, const char *project)
+{
+    char real[PATH_BYTES_MAX + 1];
     if (read_note(trial, REPLACED_NOTE, real)) {
         AUTO_FREE char *text = mem_printf(
-            "a trial replaced or removed your file '%s', which is outside its working "
-            "copy; the earlier content of this and any other such file is kept "
-            "below '%s" REPLACED_DIR "%s'",
-            show_path(real).text, work_copy_original(trial->project),
-            trial->sweep->sweep_id);
+            "a trial replaced or removed your file '%s'%s; the earlier content of this "
+            "and any other such file is kept below '%s" REPLACED_DIR "%s'",
+            show_path(real).text,
+            trial->project != NULL ? ", which is outside its working copy" : "",
+            project, trial->sweep->sweep_id);
         trial_set_tag(trial, TAG_FILES_REPLACED, text);
     }
 }

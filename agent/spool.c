@@ -35,7 +35,8 @@
 
 enum {
     RECORD_STARTED = 1,
-    RECORD_ENDED = 2
+    RECORD_ENDED = 2,
+    RECORD_RESULT = 4
 };
 
 /* As it lies in the file, in the byte order of the machine: a spool does not travel. */
@@ -122,7 +123,8 @@ static struct spool_meta meta_of(const struct header *header)
                                .first_seq = header->first_seq,
                                .last_seq = header->last_seq,
                                .has_started = (header->flags & RECORD_STARTED) != 0,
-                               .has_ended = (header->flags & RECORD_ENDED) != 0 };
+                               .has_ended = (header->flags & RECORD_ENDED) != 0,
+                               .has_result = (header->flags & RECORD_RESULT) != 0 };
     memcpy(meta.run_id.hex, header->run_id, sizeof header->run_id);
     return meta;
 }
@@ -259,7 +261,8 @@ enum err_code spool_append(struct spool *spool,
     struct header header = { .magic = SPOOL_MAGIC,
                              .len = (uint32_t)len,
                              .flags = (meta->has_started ? RECORD_STARTED : 0u)
-                                      | (meta->has_ended ? RECORD_ENDED : 0u),
+                                      | (meta->has_ended ? RECORD_ENDED : 0u)
+                                      | (meta->has_result ? RECORD_RESULT : 0u),
                              .sweep = meta->key.sweep,
                              .trial = meta->key.trial,
                              .attempt = meta->key.attempt,
@@ -427,7 +430,7 @@ uint64_t spool_newest(const struct spool *spool)
 
 struct spool_ends spool_flush(struct spool *spool)
 {
-    struct spool_ends ends = { 0 };
+    struct spool_ends ends = {};
     size_t pos = 0;
     void *value = NULL;
     IGNORE_ERR(memory_write(spool, NULL), "the rest is counted");

@@ -25,7 +25,7 @@ struct spool_meta {
     uint64_t first_seq;
     uint64_t last_seq;
     bool has_started;
-    bool has_ended;
+    bool has_ended, has_result;
 };
 
 typedef void (*spool_found_fn)(void *ctx,
@@ -41,7 +41,7 @@ enum err_code spool_open(const char *path,
                          void *ctx,
                          struct spool **spool_out,
                          uint64_t *torn_out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* NULL allowed. Unacknowledged records stay in the file. */
 void spool_close(struct spool *spool);
 
@@ -53,13 +53,13 @@ enum err_code spool_append(struct spool *spool,
                            const struct spool_meta *meta,
                            const void *data,
                            size_t len,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* A copy of the report, for the caller (mem_free). ERR_NOTFOUND: no such id. */
 enum err_code spool_read(struct spool *spool,
                          uint64_t id,
                          uint8_t **data_out,
                          size_t *len_out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* The report is acknowledged. Unknown ids are ignored. */
 void spool_trim(struct spool *spool, uint64_t id);
 

@@ -154,12 +154,13 @@ static struct trial *asker_of(struct tracking *tracking, struct http_request *re
 struct mirror *tracking_mirror(struct trial *trial)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
-    VEC(struct mirror_text) params = { 0 };
+    VEC(struct mirror_text) params = {};
     if (trial->mirror != NULL) {
         return trial->mirror;
     }
-    for (size_t i = 0; i < spec->space->len; i++) {
-        struct value value = space_value(spec->space, i, trial->start.x[i]);
+    for (size_t i = 0; i < space_len_all(spec->space); i++) {
+        struct value value =
+            space_value(spec->space, i, space_at(spec->space, i, trial->start.x));
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
         if (value.kind != VALUE_NONE) {
             value_print(value, &text);
@@ -202,13 +203,13 @@ static bool has_room(const struct trial *trial, const struct mirror_answer *said
 /* Points join the trial's others, so that they are judged and stored like them. */
 static void record_points(struct trial *trial, const struct mirror_answer *said)
 {
-    VEC(struct agent_point) points = { 0 };
+    VEC(struct agent_point) points = {};
     if (said->points.len > 0) {
         outputs_catch_up(trial); /* so that all trials see both in the same order */
     }
     for (size_t i = 0; i < said->points.len; i++) {
         const struct mirror_point *from = &said->points.ptr[i];
-        struct agent_point point = { 0 };
+        struct agent_point point = {};
         if (metric_names_point(trial->names, str_from(from->key), &from->step,
                                &point)) {
             point.time_ms = from->time_ms;
@@ -246,7 +247,7 @@ static void answer_endpoint(struct tracking *tracking,
 {
     uint64_t ticket = http_request_id(http);
     uint8_t random[16];
-    struct mirror_answer said = { 0 };
+    struct mirror_answer said = {};
     clock_entropy(random, sizeof random);
     struct mirror_request request = { .endpoint = id,
                                       .args = args,
@@ -312,7 +313,7 @@ static void begin(void *ctx, struct http_request *request, struct http_body_plan
 static void handle(void *ctx, struct http_request *request)
 {
     struct tracking *tracking = ctx;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = NULL;
     uint64_t ticket = http_request_id(request);
     const char *method = http_request_method(request);

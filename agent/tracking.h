@@ -18,7 +18,7 @@ struct agent;
 struct tracking;
 struct Winnow__Reply;
 
-enum err_code tracking_open(struct agent *agent, struct err *err) MUST_USE;
+enum err_code tracking_open(struct agent *agent, struct err *err);
 
 /* "http://127.0.0.1:PORT". Borrowed. */
 const char *tracking_url(const struct tracking *tracking);

@@ -32,8 +32,6 @@
 #define PIECE_BYTES ((size_t)512 * 1024)
 /* Files that come from the coordinator at once; each has a piece in memory. */
 #define DOWNLOADS_MAX 256u
-/* Of a file that an older coordinator tells nothing else of. */
-#define SIZE_UNKNOWN UINT64_MAX
 
 bool tracking_is_file(const char *method, const char *path)
 {
@@ -229,9 +227,8 @@ static void download_end(struct download *download)
     mem_free(download);
 }
 
-static void on_wanted(void *ctx, uint64_t id)
+static void on_wanted(void *ctx, uint64_t)
 {
-    UNUSED(id);
     download_ask(ctx);
 }
 
@@ -253,7 +250,7 @@ static bool download_begin(struct download *download)
     AUTO_FREE char *attachment = http_attachment(download->name);
     const struct http_header header = { "Content-Disposition", attachment };
     struct http_answer head = { .type = http_file_type(download->name),
-                                .is_file = download->file.size != SIZE_UNKNOWN,
+                                .is_file = true,
                                 .file_len = download->file.size,
                                 .headers = &header,
                                 .headers_len = 1 };
@@ -393,12 +390,11 @@ asker_create(struct tracking *tracking, const struct trial *trial, uint64_t tick
 static void on_found(void *ctx, enum err_code code, struct strbuf *answer)
 {
     AUTO_ASKER struct asker *asker = ctx;
-    struct run_file file = { .size = SIZE_UNKNOWN };
+    struct run_file file = {};
     struct str text = strbuf_str(answer);
     size_t len = str_chr(text, ' ');
-    IGNORE_ERR(num_parse_u64(str_sub(text, len + 1, text.len), &file.size),
-               "an older coordinator does not say it");
-    if (code == ERR_OK && blob_hash_parse(str_sub(text, 0, len), &file.hash)) {
+    if (code == ERR_OK && blob_hash_parse(str_sub(text, 0, len), &file.hash)
+        && num_parse_u64(str_sub(text, len + 1, text.len), &file.size) == ERR_OK) {
         send_bytes(asker, &file);
     } else {
         tracking_refuse(asker->tracking, asker->ticket,
@@ -518,7 +514,7 @@ static void at_place(struct tracking *tracking,
                      const char *text)
 {
     struct artifact_place place;
-    struct err err = { 0 };
+    struct err err = {};
     uint64_t ticket = http_request_id(request);
     const char *method = http_request_method(request);
     enum err_code code = artifact_place_parse(text, &place, &err);
@@ -542,7 +538,7 @@ static void
 list_place(struct tracking *tracking, struct trial *trial, struct http_request *request)
 {
     struct artifact_place place;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = NULL;
     uint64_t ticket = http_request_id(request);
     enum err_code code = http_args(request, &args, &err);

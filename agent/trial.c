@@ -17,8 +17,8 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-
 #include "agent/helper/protocol.h"
+#include "agent/in_place.h"
 #include "agent/internal.h"
 #include "agent/mirror/mirror.h"
 #include "agent/prepare/environment.h"
@@ -50,6 +50,7 @@ static void process_close(struct trial *trial)
     output_fini(&trial->outputs[1]);
     trial_launch_fini(&trial->launch);
     trial_code_fini(&trial->code);
+    in_place_close(trial);
     trial_resume_destroy(mem_take(&trial->resume));
     save_download_destroy(mem_take(&trial->download));
     mem_free(mem_take(&trial->upload));
@@ -128,28 +129,28 @@ exec_cause(const struct trial *trial, const struct helper_news *news, struct err
     const char *program = trial->launch.program;
     switch ((enum helper_stage)news->stage) {
     case HELPER_STAGE_EXEC:
-        err_set_errno(err, news->error, "cannot execute '%s'", program);
+        (void)err_set_errno(err, news->error, "cannot execute '%s'", program);
         return;
     case HELPER_STAGE_INTERPRETER:
-        err_set(err, ERR_NOTFOUND,
-                "cannot execute '%s': the interpreter that it names is not there",
-                program);
+        (void)err_set(err, ERR_NOTFOUND,
+                      "cannot execute '%s': the interpreter that it names is not there",
+                      program);
         return;
     case HELPER_STAGE_CHDIR:
-        err_set_errno(err, news->error, "cannot enter the project folder '%s'",
-                      trial->launch.work_dir);
+        (void)err_set_errno(err, news->error, "cannot enter the project folder '%s'",
+                            trial->launch.work_dir);
         return;
     case HELPER_STAGE_AFFINITY:
-        err_set_errno(err, news->error, "cannot set the CPUs of the trial");
+        (void)err_set_errno(err, news->error, "cannot set the CPUs of the trial");
         return;
     case HELPER_STAGE_LIMITS:
-        err_set_errno(err, news->error, "cannot set the limits of the trial");
+        (void)err_set_errno(err, news->error, "cannot set the limits of the trial");
         return;
     case HELPER_STAGE_REQUEST:
         if (news->error == EBADMSG) {
-            err_set(err, ERR_VERSION,
-                    "winnow and its helper winnow-trial are not of one release: "
-                    "install both together");
+            (void)err_set(err, ERR_VERSION,
+                          "winnow and its helper winnow-trial are not of one release: "
+                          "install both together");
             return;
         }
         break;
@@ -160,7 +161,7 @@ exec_cause(const struct trial *trial, const struct helper_news *news, struct err
     case HELPER_STAGE_NR:
         break;
     }
-    err_set_errno(err, news->error, "cannot start a process for '%s'", program);
+    (void)err_set_errno(err, news->error, "cannot start a process for '%s'", program);
 }
 
 static void note_objective(struct trial *trial)
@@ -177,6 +178,7 @@ static void note_objective(struct trial *trial)
 void trial_note_points(struct trial *trial, struct agent_ev_points *points)
 {
     points->len = trial_resume_admits(trial, points) ? points->len : 0;
+    in_place_note_points(trial, points);
     /* Until the helper reports the start, points gather in one report, whose size is
      * limited. */
     if (trial != NULL
@@ -251,9 +253,8 @@ static void preemption_check(uv_work_t *work)
     trial->preempted = trial->agent->is_preempted();
 }
 
-static void preemption_checked(uv_work_t *work, int status)
+static void preemption_checked(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct trial *trial = trial_work_done(work);
     if (trial == NULL) {
         return;
@@ -368,7 +369,7 @@ struct trial *trial_work_done(uv_work_t *work)
 void trial_speaks(struct trial *trial)
 {
     struct agent_event event = { .kind = AGENT_EV_STARTED, .serial = trial->serial };
-    event.as.started.resumed = trial_resume_keeps_curve(trial);
+    event.as.started.resumed = trial->curve.is_own;
     event.as.started.is_in_home = trial->is_in_home;
     if (trial->started_at.ns == 0) {
         agent_feed(trial->agent, &event);
@@ -386,7 +387,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
         trial->looked_at = trial->started_at;
         event.kind = AGENT_EV_STARTED;
         event.as.started.pid = news->pid;
-        event.as.started.resumed = trial_resume_keeps_curve(trial);
+        event.as.started.resumed = trial->curve.is_own;
         event.as.started.is_in_home = trial->is_in_home;
         if (trial->follow != NULL) {
             follow_set_pid(trial->follow, (pid_t)news->pid);
@@ -406,7 +407,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
     }
     enum agent_memory memory = trial_memory_end(trial, news);
     if (news->outcome == HELPER_OUTCOME_EXEC_FAILED) {
-        struct err err = { 0 };
+        struct err err = {};
         exec_cause(trial, news, &err);
         event.as.exec_failed.taken = work_dir_spoils_start(trial);
         process_close(trial);
@@ -487,12 +488,14 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
         .member = start->member,
         .gpu_mask = trial->gpu_mask,
         .cpus = start->cpus,
+        .port = trial_port_take(&trial->agent->ports),
         .work_dir = work_dir,
         .project_root = root,
         .sweep_created_ms = trial_would_replace_first_run(trial)
                                 ? clock_wall().ms
                                 : trial->sweep->created_ms,
         .original_root = work_copy_original(trial->project),
+        .in_place_root = in_place_open(trial),
         .is_sent = prepared_is_sent(trial->prepared),
         .tmp_dir = trial->scratch->dir,
         .params_path = trial->scratch->params_path,
@@ -515,6 +518,9 @@ static enum err_code trial_spawn(struct trial *trial, struct err *err)
 {
     int out[2];
     int err_pipe[2];
+    if (code_edits_check(trial, err) != ERR_OK) {
+        return err->code;
+    }
     if (pipe2(out, O_CLOEXEC) != 0) {
         return err_set_errno(err, errno, "cannot make a pipe");
     }
@@ -585,9 +591,8 @@ static void copy_run(uv_work_t *work)
     }
 }
 
-static void copy_done(uv_work_t *work, int status)
+static void copy_done(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct trial *trial = trial_work_done(work);
     if (trial == NULL) {
         return;
@@ -656,7 +661,7 @@ static void launch_with_checkpoint(struct trial *trial)
 
 static void trial_launch(struct trial *trial)
 {
-    struct err err = { 0 };
+    struct err err = {};
     trial->copy_err = err;
     if (trial_gpus_claim(trial, &err) != ERR_OK) {
         start_failed(trial, err.code, err.msg);

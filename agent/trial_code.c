@@ -23,6 +23,8 @@
 #include "package/show.h"
 
 #define SCAN_INTERVAL_MS_MIN 1000
+/* In the user's directory, a trial must not start with an edit that was missed. */
+#define IN_PLACE_INTERVAL_MS_MIN 10
 /* The pause after a scan, as a multiple of the time that its calls of stat took. */
 #define SCAN_PAUSE_FACTOR 50
 /* Below WINNOW_TMP, with lines "VERSION NAME"; written by import_hook.py. */
@@ -128,7 +130,7 @@ static int64_t scan_file(struct code_watch *watch, size_t i)
     struct stat status;
     struct mono begun = clock_mono();
     struct file_stamp stamp =
-        stat(path, &status) == 0 ? file_stamp_of(&status) : (struct file_stamp){ 0 };
+        stat(path, &status) == 0 ? file_stamp_of(&status) : (struct file_stamp){};
     int64_t stat_ns = clock_mono().ns - begun.ns;
     if (!file->is_output && memcmp(&stamp, &file->stamp, sizeof stamp) != 0) {
         bool is_read = code_use_add_file(&watch->use, path, &file->hash);
@@ -192,8 +194,11 @@ static void scan(struct code_watch *watch)
     for (size_t i = 0; i < watch->paths.len; i++) {
         stat_ns += watch->files[i].is_used ? scan_file(watch, i) : 0;
     }
-    watch->next_scan = mono_add_ms(
-        clock_mono(), SCAN_INTERVAL_MS_MIN + stat_ns * SCAN_PAUSE_FACTOR / NS_PER_MS);
+    int64_t min_ms = watch->is_in_place && watch->inputs == NULL
+                         ? IN_PLACE_INTERVAL_MS_MIN
+                         : SCAN_INTERVAL_MS_MIN;
+    watch->next_scan =
+        mono_add_ms(clock_mono(), min_ms + stat_ns * SCAN_PAUSE_FACTOR / NS_PER_MS);
 }
 
 static bool is_due(const struct code_watch *watch)
@@ -373,8 +378,7 @@ static void report_files(struct trial *trial, json_t *files, const char *digest)
 static void
 report_version(struct trial *trial, const struct trial_code *code, const char *tag)
 {
-    /* Older coordinators send no time, and would show the list of files as tags. */
-    if (trial->sweep->created_ms == 0 || json_object_size(code->files) == 0) {
+    if (json_object_size(code->files) == 0) {
         return;
     }
     AUTO_FREE char *digest = mem_printf("%016llx", (unsigned long long)code->digest);
@@ -390,8 +394,8 @@ report_version(struct trial *trial, const struct trial_code *code, const char *t
 void trial_code_report(struct trial *trial)
 {
     /* After a crash, the check never comes. In a copy, outputs change no version. */
-    bool may_be_resumed =
-        trial->checkpoint_dir != NULL && !trial->resumed && trial->project != NULL;
+    bool may_be_resumed = trial->checkpoint_dir != NULL && !trial->curve.continues
+                          && trial->project != NULL;
     if (!trial->code.needs_check || may_be_resumed) {
         report_version(trial, &trial->code, TAG_CODE_VERSION);
     }

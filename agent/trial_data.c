@@ -78,7 +78,7 @@ struct inputs_seal {
 static struct inputs_seal seal_inputs(const struct trial *trial)
 {
     const struct prepared_inputs *shared = &trial->prepared->inputs;
-    struct inputs_seal seal = { 0 };
+    struct inputs_seal seal = {};
     char host[256] = "";
     IGNORE_ERR(gethostname(host, sizeof host - 1), "the paths may still differ");
     for (size_t i = 0; i < shared->len; i++) {
@@ -97,7 +97,7 @@ static bool rejects_checkpoint(struct trial *trial, const char *dir)
 {
     AUTO_FREE char *path = checkpoint_seal_path(dir);
     AUTO_STRBUF struct strbuf saved = STRBUF_INIT(SIZE_MAX / 2);
-    struct inputs_seal was = { 0 };
+    struct inputs_seal was = {};
     if (trial->prepared->inputs.len == 0
         || fsx_read_file(path, &saved, NULL) != ERR_OK) {
         return false;
@@ -153,7 +153,7 @@ static enum err_code copy_input(const struct trial *trial, size_t i, struct err 
     AUTO_FREE char *from = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
     enum err_code code = fsx_copy_tree(from, input->copy_dir, NULL, 0, err);
     if (code != ERR_OK) {
-        err_wrap(err, "cannot make a private copy of input '%s'", spec->name);
+        (void)err_wrap(err, "cannot make a private copy of input '%s'", spec->name);
         return code;
     }
     struct input_watch_config config = { .path = trial->data->paths[i],
@@ -239,9 +239,8 @@ static void report_change(struct trial *trial)
     }
 }
 
-static void check_done(uv_work_t *work, int status)
+static void check_done(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct trial *trial = trial_work_done(work);
     if (trial == NULL) {
         return;

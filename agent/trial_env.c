@@ -6,6 +6,7 @@
  * Does not know: processes; folders are given by name. */
 #include "agent/trial_env.h"
 
+#include <math.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -25,6 +26,7 @@
 #include "core/spec/input_spec.h"
 #include "core/spec/point.h"
 #include "core/spec/python_command.h"
+#include "core/spec/shell_arguments.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/sweep_spec.h"
 #include "core/value.h"
@@ -79,7 +81,9 @@ static bool env_is_replaced(const char *entry, const struct gpus *gpus)
                                          "WINNOW_COPY",
                                          "WINNOW_ORIGINAL",
                                          "WINNOW_JOIN",
+                                         PORT_VARIABLE,
                                          SWEEP_TIME_VARIABLE,
+                                         IN_PLACE_VARIABLE,
                                          "WINNOW_PROJECT",
                                          "WINNOW_PROJECT_SENT",
                                          OUTPUTS_NAME };
@@ -242,9 +246,13 @@ void trial_env_init(struct trial_env *env, const struct trial_env_config *config
 {
     *env = (struct trial_env){ .gpus = config->gpus,
                                .has_tracking = config->tracking_url != NULL };
+    env->gpu_sharing = gpus_sharing_unset(config->environ);
     env->is_in_slurm_job = first_value(config->environ, "SLURM_JOB_ID") != NULL;
     strbuf_init(&env->block, (size_t)PAYLOAD_MAX);
     const char *path = "/usr/local/bin:/usr/bin:/bin";
+    /* Of a trial in which the agent runs, and so not the user's choice. */
+    AUTO_FREE char *outer_port =
+        mem_printf("=%s", text_or(first_value(config->environ, PORT_VARIABLE), ""));
     struct flushing flushing = { .preload = NULL };
     bool avoids_proxy =
         env->has_tracking && first_value(config->environ, "MLFLOW_TRACKING_URI") == NULL
@@ -252,7 +260,9 @@ void trial_env_init(struct trial_env *env, const struct trial_env_config *config
                != NULL;
     for (size_t i = 0; config->environ[i] != NULL; i++) {
         const char *entry = config->environ[i];
-        if (is_job_threads(entry, config->job_threads)) {
+        if (is_job_threads(entry, config->job_threads)
+            || (trial_port_is_variable(entry)
+                && str_ends(str_from(entry), str_from(outer_port)))) {
             continue;
         }
         /* Who names a server of his own wants his trials to log there. */
@@ -330,9 +340,9 @@ static void add_number(struct trial_launch *launch, const char *name, uint32_t v
 static void add_params(struct trial_launch *launch, const struct trial_words *words)
 {
     const struct space *space = words->spec->space;
-    for (size_t i = 0; i < space->len; i++) {
-        struct value value = space_value(space, i, words->x[i]);
-        if (value.kind == VALUE_NONE) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
+        double v = space_at(space, i, words->x);
+        if (isnan(v)) {
             continue;
         }
         strbuf_adds(&launch->payload, "WINNOW_PARAM_");
@@ -340,7 +350,7 @@ static void add_params(struct trial_launch *launch, const struct trial_words *wo
             strbuf_addc(&launch->payload, ascii_env_char(*c));
         }
         strbuf_addc(&launch->payload, '=');
-        point_print_value(space, i, words->x[i], &launch->payload);
+        point_print_value(space, i, v, &launch->payload);
         strbuf_add(&launch->payload, "", 1);
         launch->envc++;
     }
@@ -351,6 +361,16 @@ static void add_threads(struct trial_launch *launch, uint32_t said, uint32_t cpu
     for (uint32_t i = 0; i < ARRAY_LEN(thread_variables) && cpus > 0; i++) {
         if ((said >> i & 1) == 0) {
             add_number(launch, thread_variables[i], cpus);
+        }
+    }
+}
+
+static void add_port(struct trial_launch *launch, uint16_t port)
+{
+    add_number(launch, PORT_VARIABLE, port);
+    for (const char *const *name = trial_port_variables; *name != nullptr; name++) {
+        if (trial_launch_variable(launch, str_from(*name)) == nullptr) {
+            add_number(launch, *name, port);
         }
     }
 }
@@ -463,7 +483,7 @@ static void add_inherited(struct trial_launch *launch,
                           const struct trial_env *env,
                           const struct trial_words *words)
 {
-    struct env_texts changes = { 0 };
+    struct env_texts changes = {};
     bool in_container =
         words->environment != NULL && env_is_container(words->environment->kind);
     bool may_requeue =
@@ -521,10 +541,17 @@ static void add_env(struct trial_launch *launch,
     env_add(payload, &launch->envc, "WINNOW_TMP", words->tmp_dir);
     env_add(payload, &launch->envc, "WINNOW_PARAMS", words->params_path);
     env_add(payload, &launch->envc, "WINNOW_ARTIFACTS", words->artifacts_dir);
-    if (words->original_root != NULL) {
+    if (words->in_place_root != nullptr) {
+        env_add(payload, &launch->envc, IN_PLACE_VARIABLE, words->in_place_root);
+    }
+    /* A single command is meant to replace its earlier outputs. */
+    if (words->original_root != NULL
+        || (words->in_place_root != nullptr && !words->spec->once)) {
         AUTO_FREE char *created =
             mem_printf("%lld", (long long)words->sweep_created_ms);
         env_add(payload, &launch->envc, SWEEP_TIME_VARIABLE, created);
+    }
+    if (words->original_root != NULL) {
         env_add(payload, &launch->envc, "WINNOW_COPY", words->project_root);
         env_add(payload, &launch->envc, "WINNOW_ORIGINAL", words->original_root);
     }
@@ -548,9 +575,15 @@ static void add_env(struct trial_launch *launch,
     add_number(launch, "WINNOW_SEED", words->seed);
     add_number(launch, HELPER_ENV_ATTEMPT, words->key.attempt);
     add_nodes(launch, env->nodes, words->spec->run.resources.nodes);
+    if (words->port > 0) {
+        add_port(launch, words->port);
+    }
     add_threads(launch, env->threads_said, words->cpus);
     if (env->gpus->len > 0) {
         launch->envc += gpus_print_env(env->gpus, words->gpu_mask, payload);
+    }
+    if (words->spec->run.resources.gpu_share > 0) {
+        launch->envc += gpus_print_sharing(env->gpu_sharing, payload);
     }
     add_params(launch, words);
 }
@@ -576,10 +609,12 @@ struct command_setting trial_words_setting(const struct trial_words *words)
         .seed = words->seed,
         .number = program_number(words),
         .attempt = words->key.attempt,
+        .port = words->port,
         .run_id = words->run_id->hex,
         .artifacts = words->artifacts_dir,
         .checkpoint_dir = text_or(words->checkpoint_dir, words->scratch_checkpoint_dir),
         .latest_checkpoint = words->latest_checkpoint,
+        .model_file = words->model_file,
         .config = words->config_path,
         .args_json_file = words->args_json_path,
         .inputs = words->inputs,
@@ -608,7 +643,7 @@ static void add_command(struct trial_launch *launch,
                         const struct argv *argv,
                         const struct trial_words *words)
 {
-    struct python_command python = { 0 };
+    struct python_command python = {};
     launch->has_launcher =
         words->launcher != NULL
         && python_command_parse((const char *const *)argv->words, argv->len, &python)
@@ -621,7 +656,35 @@ static void add_command(struct trial_launch *launch,
             add_word(launch, words->launcher);
         }
         add_word(launch, argv->words[i]);
+        const char *option = words->port > 0 ? trial_port_option(argv, i) : nullptr;
+        if (option != nullptr) {
+            AUTO_FREE char *word = mem_printf("%s=%u", option, words->port);
+            add_word(launch, word);
+        }
     }
+}
+
+static void add_words(struct trial_launch *launch,
+                      struct argv *argv,
+                      const struct argv *resume,
+                      const struct trial_words *words)
+{
+    struct shell_forward forward = {};
+    IGNORE_ERR(resume->len > 0
+                   && shell_forward_find((const char *const *)argv->words, argv->len,
+                                         &forward, nullptr),
+               "only stored sweeps can have such a command");
+    if (forward.text != nullptr) {
+        argv->words[forward.at] = forward.text;
+    }
+    add_command(launch, argv, words);
+    if (forward.needs_name) {
+        add_word(launch, SHELL_FORWARD_NAME);
+    }
+    for (size_t i = 0; i < resume->len; i++) {
+        add_word(launch, resume->words[i]);
+    }
+    mem_free(forward.text);
 }
 
 enum err_code trial_launch_init(struct trial_launch *launch,
@@ -629,9 +692,9 @@ enum err_code trial_launch_init(struct trial_launch *launch,
                                 const struct trial_words *words,
                                 struct err *err)
 {
-    *launch = (struct trial_launch){ 0 };
-    CLEANUP(argv_fini) struct argv argv = { 0 };
-    CLEANUP(argv_fini) struct argv resume = { 0 };
+    *launch = (struct trial_launch){};
+    CLEANUP(argv_fini) struct argv argv = {};
+    CLEANUP(argv_fini) struct argv resume = {};
     const struct command_setting setting = trial_words_setting(words);
     enum err_code code = command_expand(words->spec->command, words->spec->space,
                                         words->x, &setting, &argv, err);
@@ -644,10 +707,7 @@ enum err_code trial_launch_init(struct trial_launch *launch,
     }
     strbuf_init(&launch->payload, (size_t)PAYLOAD_MAX);
     strbuf_add(&launch->payload, words->work_dir, strlen(words->work_dir) + 1);
-    add_command(launch, &argv, words);
-    for (size_t i = 0; i < resume.len; i++) {
-        add_word(launch, resume.words[i]);
-    }
+    add_words(launch, &argv, &resume, words);
     launch->program = mem_strdup(argv.len > 0 ? argv.words[0] : "");
     launch->work_dir = mem_strdup(words->work_dir);
     add_env(launch, env, words);
@@ -710,5 +770,5 @@ void trial_launch_fini(struct trial_launch *launch)
     strbuf_fini(&launch->payload);
     mem_free(launch->program);
     mem_free(launch->work_dir);
-    *launch = (struct trial_launch){ 0 };
+    *launch = (struct trial_launch){};
 }

@@ -3,7 +3,8 @@
 #ifndef AGENT_TRIAL_ENV_H
 #define AGENT_TRIAL_ENV_H
 
-#include "agent/machine/gpus.h"
+#include "agent/gpu/gpus.h"
+#include "agent/trial_port.h"
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/strbuf.h"
@@ -26,6 +27,7 @@ struct trial_env {
     const struct gpus *gpus; /* that the agent offers; borrowed */
     bool has_tracking;       /* MLflow clients of trials reach this agent */
     bool is_in_slurm_job;
+    unsigned gpu_sharing;  /* see gpus_sharing_unset */
     uint32_t threads_said; /* bit i: the block has thread_variables[i] */
     char *bin_dir;         /* first in PATH */
     char *path;            /* the rest of it */
@@ -72,22 +74,24 @@ struct trial_words {
     const double *x;
     struct member_start member;
     uint64_t gpu_mask;
+    uint16_t port;            /* 0: none */
     uint32_t cpus;            /* that it should use; 0: nothing is said */
     const char *work_dir;     /* where it runs */
     const char *project_root; /* the project's top, at or above work_dir */
     int64_t sweep_created_ms;
     const char *original_root;  /* the real path of which that is a copy; NULL: none */
+    const char *in_place_root;  /* see IN_PLACE_VARIABLE; NULL: it is not set */
     bool is_sent;               /* see prepared_is_sent */
     const char *tmp_dir;        /* WINNOW_TMP */
     const char *params_path;    /* WINNOW_PARAMS */
     const char *artifacts_dir;  /* WINNOW_ARTIFACTS */
     const char *checkpoint_dir; /* WINNOW_CHECKPOINT_DIR; NULL: none */
     const struct environment *environment; /* NULL: the agent's own */
-    bool resume;                   /* … holds something: WINNOW_RESUME=1, else 0 */
-    bool adds_resume_args;         /* those of `run.resume` */
-    const char *latest_checkpoint; /* NULL: none */
-    const char *launcher;          /* for run.preload; NULL: Python starts as usual */
-    const char *const *inputs;     /* the path of each of spec->inputs */
+    bool resume;           /* … holds something: WINNOW_RESUME=1, else 0 */
+    bool adds_resume_args; /* those of `run.resume` */
+    const char *latest_checkpoint, *model_file; /* NULL: none */
+    const char *launcher;      /* for run.preload; NULL: Python starts as usual */
+    const char *const *inputs; /* the path of each of spec->inputs */
     /* From trial_inputs_create; NULL: none. */
     const char *config_path;            /* WINNOW_CONFIG */
     const char *wandb_path;             /* WANDB_SWEEP_PARAM_PATH */
@@ -112,7 +116,7 @@ struct trial_launch {
 enum err_code trial_launch_init(struct trial_launch *launch,
                                 const struct trial_env *env,
                                 const struct trial_words *words,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* The variable (NAME=VALUE, owned) that tells a program which pipes are its outputs, so
  * that the library in flush_library knows them from pipes between programs; NULL when
  * they cannot be looked at. */

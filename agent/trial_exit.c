@@ -5,6 +5,7 @@
 #include "agent/internal.h"
 #include "agent/mirror/mirror.h"
 #include "agent/usage.h"
+#include "base/minmax.h"
 #include "core/cause.h"
 #include "core/spec/results.h"
 #include "core/spec/sweep_spec.h"
@@ -34,6 +35,8 @@ void trial_report_exit(struct trial *trial,
         trial->no_space ? mem_printf("%s, in '%s'", cause_text(CAUSE_NO_SPACE),
                                      trial->agent->work_dir)
                         : NULL;
+    enum data_phase phase =
+        metric_names_phase(trial->names, trial->sweep->spec->objective.metric);
     struct agent_event event = { .kind = AGENT_EV_EXITED, .serial = trial->serial };
     event.as.exited = (struct agent_ev_exited){
         .unknown = news->outcome == HELPER_OUTCOME_UNKNOWN,
@@ -61,9 +64,12 @@ void trial_report_exit(struct trial *trial,
                    .checkpoint_changed =
                        (interrupted || trial->sweep->spec->population != NULL)
                        && trial->has_saved,
+                   .unsaved_step = trial->unsaved_step,
                    .whole_job =
                        mono_before(trial->started_at, trial->agent->whole_job_start),
                    .steps_counted = steps_were_counted(trial),
+                   .validated = phase > DATA_PHASE_TRAIN,
+                   .unvalidated = phase == DATA_PHASE_TRAIN,
                    .gpu_out_of_memory = trial->gpus.out_of_memory,
                    /* The trial of --try fails at once, instead of waiting for a free
                       GPU. */
@@ -72,9 +78,7 @@ void trial_report_exit(struct trial *trial,
                    .gpu_mask = trial->gpu_mask,
                    .user_cpu_ms = news->user_ms,
                    .system_cpu_ms = news->system_ms,
-                   .max_rss_bytes = news->held_bytes > news->rss_bytes
-                                        ? news->held_bytes
-                                        : news->rss_bytes,
+                   .max_rss_bytes = MAX_OF(news->held_bytes, news->rss_bytes),
                    .names_refused = metric_names_refused(trial->names) },
     };
     agent_feed(trial->agent, &event);

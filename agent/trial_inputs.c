@@ -13,6 +13,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
 #include "core/config/config.h"
+#include "core/spec/spec_continue.h"
 #include "core/work_files.h"
 #include "package/show.h"
 
@@ -77,6 +78,9 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     }
     trial->project = work_copy_take(
         prepared->copies, sweep_file_key(trial->sweep->sweep, trial->sweep->revision));
+    trial->follows_in_place =
+        project->freeze
+        && map_u64_has(&trial->agent->in_place.sweeps, trial->key.sweep);
     trial_resume_place_copy(trial);
     *dir_out = work_copy_dir(trial->project);
     return ERR_OK;
@@ -92,6 +96,7 @@ enum err_code trial_work_dir_make(struct trial *trial, struct err *err)
         .left_out = &prepared->left_out,
         .link_path = prepared->env != NULL ? prepared->env->link_path : NULL,
         .link_target = prepared->env != NULL ? prepared->env->link_target : NULL,
+        .takes_new = trial->follows_in_place,
         .growing = { trial->agent->work_dir, trial->sweep->checkpoint_path },
         .destination = text_or(trial->checkpoint_dir, trial->agent->work_dir),
     };
@@ -223,7 +228,7 @@ void trial_inputs_check(struct trial *trial)
     bool succeeded = trial->end.outcome == HELPER_OUTCOME_ENDED
                      && trial->end.exit_code == 0 && trial->end.signal == 0
                      && !trial->stopping && !trial->end.signalled;
-    if (trial->inputs == NULL || !succeeded
+    if (trial->inputs == NULL || !succeeded || spec_is_second_stage(spec)
         || !read_watch_is_unread(&trial->inputs->watch, trial->inputs->config_path)) {
         return;
     }

@@ -58,7 +58,7 @@ void trial_memory_limit(struct trial *trial, struct helper_request *request)
 {
     struct agent *agent = trial->agent;
     uint64_t bytes = trial->sweep->spec->run.resources.memory_bytes;
-    struct err err = { 0 };
+    struct err err = {};
     oom_look(&agent->oom_kills);
     if (bytes == 0) {
         return;

@@ -20,6 +20,7 @@
 
 #include "agent/helper/protocol.h"
 #include "base/limits.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -58,8 +59,7 @@ static bool request_split(struct str bytes, struct request *request)
 
 static void reply_error(struct strbuf *reply, const char *what, struct str value)
 {
-    strbuf_addf(reply, "error: %s '%.*s'", what,
-                (int)(value.len < 100 ? value.len : 100),
+    strbuf_addf(reply, "error: %s '%.*s'", what, (int)(MIN_OF(value.len, 100)),
                 value.len > 0 ? value.ptr : "");
 }
 
@@ -111,10 +111,9 @@ static void log_note(struct trial *trial,
     }
 }
 
-static void on_taken(void *ctx, uint64_t ticket, const char *why)
+static void on_taken(void *ctx, uint64_t, const char *why)
 {
     AUTO_STRBUF struct strbuf reply = STRBUF_INIT(HELPER_REPLY_MAX);
-    UNUSED(ticket);
     strbuf_addf(&reply, "%s%s", why != NULL ? "error: " : "ok", why != NULL ? why : "");
     trial_socket_answer(ctx, strbuf_cstr(&reply));
 }
@@ -211,7 +210,7 @@ answer_suggest(struct trial *trial, const struct request *r, struct strbuf *repl
                                          .taken = &trial->taken };
     const struct suggest_param param = { name, spec, fixed[0] != '\0' ? fixed : NULL };
     struct suggested_value value;
-    struct err err = { 0 };
+    struct err err = {};
     if (suggest_value(&asker, &param, &value, &err) != ERR_OK) {
         struct agent_event event = { .kind = AGENT_EV_NOTE, .serial = trial->serial };
         event.as.note =

@@ -115,9 +115,8 @@ static bool is_waiting(const struct trial *trial)
            && !trial->abandoned;
 }
 
-static void sample_done(uv_work_t *work, int status)
+static void sample_done(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct trial_stop *self = container_of(work, struct trial_stop, work);
     self->is_sampling = false;
     if (is_waiting(self->trial)) {

@@ -11,7 +11,8 @@
 #include <string.h>
 
 #include "agent/agent_internal.h"
-#include "agent/checkpoint.h"
+#include "agent/saves/attempt/checkpoint.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "core/spec/sweep_spec.h"
 
@@ -105,6 +106,7 @@ void usage_tell_now(struct trial *trial, const struct helper_news *news)
     }
     trial->looked_at = now;
     trial->cpu_ms = cpu_ms;
+    trial->gpus.host_mib = news->held_bytes >> 20;
     if (is_measured) {
         add(&points, (double)news->held_bytes / MB, SYSTEM_METRICS "memory_mb");
     }
@@ -138,12 +140,12 @@ void usage_tell_all(struct trial *trial, const struct helper_news *news)
     if (!measures && !is_wanted(trial->sweep->spec)) {
         return;
     }
-    uint64_t peak =
-        news->held_bytes > news->rss_bytes ? news->held_bytes : news->rss_bytes;
+    uint64_t peak = MAX_OF(news->held_bytes, news->rss_bytes);
     uint64_t wall_ms = news->wall_ms;
     uint64_t cpu_ms = news->user_ms + news->system_ms;
     if (trial->checkpoint_dir != NULL) {
-        checkpoint_add_times(trial->checkpoint_dir, trial->resumed, &wall_ms, &cpu_ms);
+        checkpoint_add_times(trial->checkpoint_dir, trial->curve.continues, &wall_ms,
+                             &cpu_ms);
     }
     points_init(&points, wall_ms);
     add(&points, (double)wall_ms / 1e3, SYSTEM_METRICS "wall_seconds");

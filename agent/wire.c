@@ -9,9 +9,8 @@
 
 typedef bool (*read_fn)(const Winnow__Envelope *env, struct wire_in *in);
 
-static bool read_hello_wanted(const Winnow__Envelope *env, struct wire_in *in)
+static bool read_hello_wanted(const Winnow__Envelope *, struct wire_in *in)
 {
-    UNUSED(env);
     in->event.kind = AGENT_EV_HELLO_WANTED;
     return true;
 }
@@ -96,7 +95,7 @@ static const read_fn READERS[MSG_TYPE_NR] = {
 
 bool wire_read(const struct codec_message *message, struct wire_in *in)
 {
-    *in = (struct wire_in){ 0 };
+    *in = (struct wire_in){};
     return READERS[message->type] != NULL && READERS[message->type](message->env, in);
 }
 

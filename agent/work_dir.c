@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/helper/writes.h"
 #include "agent/identity.h"
 #include "agent/internal.h"
 #include "agent/prepare/environment.h"
@@ -75,7 +76,7 @@ static enum err_code fill_bin(const struct agent *agent, struct err *err)
  * absolute. On such a mount the socket has a local directory already. */
 enum err_code work_dir_link(struct agent *agent, char **bin_out, struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     agent->tools_dir = agent->work_dir;
     enum err_code code = fill_bin(agent, &why);
     if (code != ERR_OK && agent->socket_dir == NULL) {
@@ -181,14 +182,14 @@ static void restore_trials(struct agent *agent)
 static bool fail_if_displaced(struct agent *agent)
 {
     AUTO_FREE char *lock = fsx_path_join(agent->work_dir, "lock");
-    struct err err = { 0 };
+    struct err err = {};
     struct stat held;
     struct stat now;
     if (anchor_check_path(agent->work_dir, &err) == ERR_OK && stat(lock, &now) == 0
         && (fstat(agent->lock_fd, &held) == 0 ? now.st_ino != held.st_ino
                                               : errno == ESTALE)) {
-        err_set(&err, ERR_STATE, "the work directory '%s' was replaced",
-                agent->work_dir);
+        (void)err_set(&err, ERR_STATE, "the work directory '%s' was replaced",
+                      agent->work_dir);
     }
     if (err.code != ERR_OK) {
         agent_fail(agent, &err);
@@ -199,7 +200,7 @@ static bool fail_if_displaced(struct agent *agent)
 /* True if something was missing and has been made again, or the agent has failed. */
 static bool repair(struct agent *agent)
 {
-    struct err err = { 0 };
+    struct err err = {};
     agent->dir_checked_at = clock_mono();
     if (fail_if_displaced(agent)) {
         return true;
@@ -284,12 +285,26 @@ static bool is_full(const struct agent *agent)
     return error == ENOSPC || error == EDQUOT;
 }
 
+/* A program may need long to exit after a failed write. Meanwhile space is freed, by
+ * undoing the saves of other trials and by dropping snapshots. */
+static bool lacked_space(const struct trial *trial)
+{
+    struct agent *agent = trial->agent;
+    AUTO_FREE char *note = mem_printf("%s" NO_SPACE_NOTE, trial->scratch->dir);
+    if (unlink(note) == 0 || is_full(agent)) {
+        agent->full_at = clock_mono();
+        return true;
+    }
+    return mono_before(trial->reports > 0 ? trial->reported_at : trial->started_at,
+                       agent->full_at);
+}
+
 bool work_dir_was_full(const struct trial *trial)
 {
     const struct helper_news *end = &trial->end;
     bool was_stopped =
         trial->told || end->term_sent || end->kill_sent || end->signalled;
-    bool was_full = end->exit_code != 0 && !was_stopped && is_full(trial->agent);
+    bool was_full = end->exit_code != 0 && !was_stopped && lacked_space(trial);
     if (was_full && !trial->agent->no_space_told) {
         trial->agent->no_space_told = true;
         agent_tell(trial->agent, AGENT_NOTICE_TRIALS,

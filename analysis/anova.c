@@ -21,6 +21,7 @@
 #include <math.h>
 
 #include "analysis/importance.h"
+#include "base/minmax.h"
 #include "base/sort.h"
 
 /* A forest cannot correct forecasts; it is used while they are at most this part. */
@@ -304,7 +305,7 @@ static void add_mean(struct model *model, const struct design *design)
 static double cliff_at(const struct cliff *cliff, double place)
 {
     double height = (place - cliff->middle) / cliff->width + 0.5;
-    return (height < 0 ? 0 : height > 1 ? 1 : height) - cliff->mean;
+    return (height < 0 ? 0 : MIN_OF(1, height)) - cliff->mean;
 }
 
 /* Draws a cliff from its prior, and fills its column. Returns whether it has enough
@@ -380,7 +381,7 @@ static void add_pair(struct model *model,
         bases[side] = &anova->bases[factors[side]];
         size_t most = bases[side]->unordered ? PAIR_CHOICES : PAIR_TERMS;
         pair->factors[side] = factors[side];
-        pair->terms[side] = bases[side]->len < most ? bases[side]->len : most;
+        pair->terms[side] = MIN_OF(bases[side]->len, most);
     }
     struct block *block =
         add_block(model, design, pair->terms[0] * pair->terms[1], model->persistences);
@@ -742,7 +743,7 @@ void anova_fit(struct anova *anova,
     }
     ASSERT(design.rows > 0 && len > 0 && part > 0);
     size_t draws = CHAIN_CELLS / design.rows / len / part;
-    draws = draws < DRAWS_MIN ? DRAWS_MIN : draws > DRAWS_MAX ? DRAWS_MAX : draws;
+    draws = draws < DRAWS_MIN ? DRAWS_MIN : MIN_OF(DRAWS_MAX, draws);
     sample_posterior(anova, &model, &design, CHAINS, draws);
     model_fini(&model);
     design_fini(&design);

@@ -4,6 +4,7 @@
  * most extreme ordinary result. */
 #include "analysis/analysis.h"
 #include "analysis/failures.h"
+#include "base/minmax.h"
 
 #include <float.h>
 #include <math.h>
@@ -73,5 +74,5 @@ double clip_value(const struct clip *clip, double value)
     if (isinf(value)) {
         return clip->maximize ? clip->low : clip->high;
     }
-    return value < clip->low ? clip->low : value > clip->high ? clip->high : value;
+    return value < clip->low ? clip->low : MIN_OF(clip->high, value);
 }

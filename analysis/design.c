@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/sort.h"
 
 #define REVISION_MAX 30 /* standard deviations; beyond it a curve began diverged */
@@ -73,8 +74,7 @@ static void measure_scatter(struct design *design)
 
 void design_init(struct design *design, const struct trials_table *table)
 {
-    size_t len =
-        table->rows.len < DESIGN_TRIALS_MAX ? table->rows.len : DESIGN_TRIALS_MAX;
+    size_t len = MIN_OF(table->rows.len, DESIGN_TRIALS_MAX);
     *design = (struct design){ .table = table,
                                .values = len,
                                .stopped = design_count_stopped(table) > 0 };

@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/sort.h"
 
 #define RUNGS_MAX 16
@@ -82,7 +83,7 @@ static double value_at_rung(const struct ladder *ladder, size_t i, size_t rung)
     if (curve->len == 0 || (curve->stopped && curve->len < len)) {
         return (double)NAN;
     }
-    return value_after(ladder, curve->reports, len < curve->len ? len : curve->len);
+    return value_after(ladder, curve->reports, MIN_OF(len, curve->len));
 }
 
 /* Removes the pairs whose `tested` value is an outlier; returns how many stay. */

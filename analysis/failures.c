@@ -9,6 +9,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/sort.h"
 #include "core/spec/logscale.h"
@@ -136,7 +137,7 @@ static void add_trait(struct search *s, uint32_t trait)
         return;
     }
     double last = len > 0 ? values[0].value : 0;
-    size_t cuts = len <= NUMBERS_MAX ? len : NUMBERS_MAX;
+    size_t cuts = MIN_OF(len, NUMBERS_MAX);
     for (size_t i = 1; i < cuts; i++) {
         double cut =
             len <= NUMBERS_MAX ? values[i].value : sorted[i * sorted_len / cuts];
@@ -241,9 +242,8 @@ find_best(const struct search *s, struct ranked *ranked, double enough)
             size_t a = ranked[i].condition;
             size_t b = ranked[j].condition;
             double score = score_of_pair(s, a, b) - price;
-            if (score > best.score) {
-                best = (struct found){ score, { a < b ? a : b, a < b ? b : a }, 2 };
-            }
+            const struct found pair = { score, { MIN_OF(a, b), MAX_OF(b, a) }, 2 };
+            best = score > best.score ? pair : best;
         }
     }
     return best;

@@ -10,6 +10,7 @@
 #include <math.h>
 
 #include "base/json.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 
 #define NEXT 5u /* results that the best one is compared with */
@@ -57,8 +58,8 @@ void forecast_add(struct forecast_basis *basis, double loss)
 static size_t recency(const struct forecast_basis *basis)
 {
     size_t len = basis->done / 10;
-    len = len < NEXT + 1 ? NEXT + 1 : len;
-    len = len > basis->len ? basis->len : len;
+    len = MAX_OF(NEXT + 1, len);
+    len = MIN_OF(basis->len, len);
     size_t recent = 0;
     for (size_t i = 0; i < len; i++) {
         recent += basis->best[i].at >= basis->done / 2 ? 1 : 0;

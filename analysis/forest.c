@@ -2,6 +2,8 @@
 /* forest.c – grows a random forest, then a second one on its out-of-bag residuals. */
 #include "analysis/forest.h"
 
+#include "base/minmax.h"
+
 /* Maximum rows for out-of-bag predictions. */
 #define OOB_ROWS_MAX 2000
 /* Limit on a tree's draws times factors, so that 10,000 trials of 30 parameters take
@@ -107,10 +109,10 @@ static void leave_missed(struct oob *oob)
 static size_t draws_of(const struct rows *rows, size_t part)
 {
     size_t draws = CELLS_DRAWN_MAX / rows->factors_len / part;
-    draws = draws > DRAWS_MIN ? draws : DRAWS_MIN;
+    draws = MAX_OF(draws, DRAWS_MIN);
     draws = rows->coarse && draws > COARSE_DRAWS ? COARSE_DRAWS : draws;
-    draws = draws < rows->len ? draws : rows->len;
-    return draws < TREE_ROWS_MAX ? draws : TREE_ROWS_MAX;
+    draws = MIN_OF(draws, rows->len);
+    return MIN_OF(draws, TREE_ROWS_MAX);
 }
 
 /* `oob` collects out-of-bag predictions; it may be NULL. */

@@ -186,7 +186,7 @@ static void put_shares(struct importance *importance,
         if (group[p]) {
             weight->trials = table->rows.len;
             weight->verdict = f < 0 ? VERDICT_FIXED : VERDICT_SEEN;
-            weight->share = f < 0 ? (struct share){ 0 } : shares[f];
+            weight->share = f < 0 ? (struct share){} : shares[f];
         }
         if (whole && f >= 0) {
             weight->overall = shares[f];

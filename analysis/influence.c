@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "analysis/internal.h"
+#include "base/minmax.h"
 
 /* A forest with a lower out-of-bag score has only fitted noise. */
 #define OOB_SCORE_MIN 0.1
@@ -20,7 +21,7 @@ static void cells_of_choices(struct influence_axis *axis,
     for (size_t i = 0; i < table->rows.len; i++) {
         counts[(size_t)table->rows.factors[f].x[i]]++;
     }
-    size_t wanted = choices < INFLUENCE_CELLS_MAX ? choices : INFLUENCE_CELLS_MAX;
+    size_t wanted = MIN_OF(choices, INFLUENCE_CELLS_MAX);
     for (size_t n = 0; n < wanted; n++) {
         uint32_t best = choices;
         for (uint32_t c = 0; c < choices; c++) {

@@ -53,21 +53,21 @@ static void shorten_pause(struct pace *pace, const int64_t *starts)
     size_t before = 0;
     for (size_t i = 1; i < pace->recent_len; i++) {
         int64_t idle_ms = starts[i] - pace->recent[i - 1];
-        second_ms = max_i64(second_ms, min_i64(idle_ms, longest_ms));
+        second_ms = MAX_OF(second_ms, MIN_OF(idle_ms, longest_ms));
         if (idle_ms > longest_ms) {
             longest_ms = idle_ms;
             before = i;
         }
     }
     for (size_t i = 0; i < before; i++) {
-        pace->recent[i] += max_i64(0, longest_ms - second_ms - pace->median_ms);
+        pace->recent[i] += MAX_OF(0, longest_ms - second_ms - pace->median_ms);
     }
 }
 
 struct pace pace_make(const int64_t *starts_ms, const int64_t *ends_ms, size_t len)
 {
     struct pace pace = { .recent_len = 0 };
-    int64_t took[PACE_RECENT] = { 0 };
+    int64_t took[PACE_RECENT] = {};
     AUTO_FREE int64_t *ends = mem_alloc_array(len + 1, sizeof *ends);
     for (size_t i = 0; i < len; i++) {
         ends[i] = ends_ms[i];
@@ -101,7 +101,7 @@ double pace_rate(const struct pace *pace, int64_t now_ms)
     for (size_t i = 1; i <= pace->recent_len; i++) {
         int64_t next = i < pace->recent_len ? pace->recent[i] : now_ms;
         int64_t gap_ms = next - pace->recent[i - 1];
-        sum_ms += gap_ms < most_ms ? gap_ms : most_ms;
+        sum_ms += MIN_OF(gap_ms, most_ms);
     }
     return pace->recent_len > 1 && sum_ms > 0
                ? (double)(pace->recent_len - 1) * MINUTE_MS / (double)sum_ms
@@ -148,13 +148,13 @@ read_slots(const struct pace_sweep *sweep, const struct pace *pace, int64_t now_
         }
         slots.took_ms[slots.took_len++] = took_ms;
         slots.mean_ms += ((double)took_ms - slots.mean_ms) / (double)slots.took_len;
-        slots.longest_ms = max_i64(slots.longest_ms, took_ms);
+        slots.longest_ms = MAX_OF(slots.longest_ms, took_ms);
         if (sweep->ends_ms[i] > last_ms) {
             last_ms = sweep->ends_ms[i];
             middle_ms = last_ms - took_ms / 2;
         }
     }
-    slots.len = max_i64(slots.len, count_running(sweep, middle_ms));
+    slots.len = MAX_OF(slots.len, count_running(sweep, middle_ms));
     return slots;
 }
 
@@ -165,7 +165,7 @@ static int64_t rest_after(const struct slots *slots, int64_t elapsed_ms)
     int64_t sum_ms = 0;
     int64_t count = 0;
     for (int64_t i = 0; i < slots->took_len; i++) {
-        sum_ms += max_i64(0, slots->took_ms[i] - elapsed_ms);
+        sum_ms += MAX_OF(0, slots->took_ms[i] - elapsed_ms);
         count += slots->took_ms[i] > elapsed_ms;
     }
     return count > 0 ? sum_ms / count : elapsed_ms - slots->longest_ms;
@@ -184,10 +184,10 @@ static double schedule_ms(const struct pace_sweep *sweep,
     int64_t overdue_ms = 0;
     for (size_t i = 0; i < sweep->len; i++) {
         if (is_running(sweep, i)) {
-            int64_t elapsed_ms = max_i64(0, now_ms - sweep->starts_ms[i]);
+            int64_t elapsed_ms = MAX_OF(0, now_ms - sweep->starts_ms[i]);
             bool is_overdue = elapsed_ms > slots->longest_ms * 5 / 4 + MS_PER_S;
             overdue += is_overdue;
-            overdue_ms = max_i64(overdue_ms, is_overdue ? elapsed_ms : 0);
+            overdue_ms = MAX_OF(overdue_ms, is_overdue ? elapsed_ms : 0);
             rests[running++] = rest_after(slots, elapsed_ms);
         }
     }
@@ -212,14 +212,13 @@ estimate_ms(const struct pace_sweep *sweep, const struct pace *pace, int64_t now
                     * (double)(sweep->done + sweep->failed) / (double)sweep->done;
     /* The first to end are the shortest. */
     if (slots.len == 0 || 2 * sweep->done < slots.len
-        || 2 * slots.took_len < min_i64(slots.len, PACE_RECENT)) {
+        || 2 * slots.took_len < MIN_OF(slots.len, PACE_RECENT)) {
         return 0;
     }
     double left_ms = schedule_ms(sweep, &slots, trials, now_ms);
     double rate = pace_rate(pace, now_ms);
-    bool are_short =
-        slots.mean_ms < SHORT_MS
-        && slots.took_len >= min_i64(PACE_RECENT, SHORT_ROUNDS * slots.len);
+    bool are_short = slots.mean_ms < SHORT_MS
+                     && slots.took_len >= MIN_OF(PACE_RECENT, SHORT_ROUNDS * slots.len);
     return left_ms > 0 && are_short && rate > 0
                ? fmax(left_ms, trials / rate * MINUTE_MS)
                : left_ms;
@@ -235,12 +234,11 @@ static int64_t within_budget(const struct pace *pace,
         return left_ms;
     }
     int64_t since_ms = now_ms - pace->recent[pace->recent_len - 1];
-    int64_t rest_ms = budget_ms - pace->busy_ms
-                      - (since_ms < pace->median_ms ? since_ms : pace->median_ms);
+    int64_t rest_ms = budget_ms - pace->busy_ms - (MIN_OF(since_ms, pace->median_ms));
     if (left_ms < rest_ms) {
         return left_ms;
     }
-    return rest_ms > 0 ? rest_ms : 0;
+    return MAX_OF(rest_ms, 0);
 }
 
 int64_t pace_left_ms(const struct pace_sweep *sweep, int64_t now_ms)

@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "core/spec/logscale.h"
 
@@ -33,7 +34,7 @@ struct ped_grid ped_grid_of(const struct param *param)
     } else if (step > 0) {
         cells = nearbyint(range / step) + 1;
     }
-    cells = cells < CELLS_MAX ? cells : CELLS_MAX;
+    cells = MIN_OF(cells, CELLS_MAX);
     return (struct ped_grid){ (uint32_t)cells, false };
 }
 
@@ -50,7 +51,7 @@ uint32_t ped_cell(const struct param *param, struct ped_grid grid, double value)
     double gap = (high - low) / (grid.cells - 1);
     double from = (param->log ? logscale_log(value) : value) - gap / 2;
     double cell = ceil((from - low) / gap);
-    cell = cell > 0 ? cell : 0;
+    cell = MAX_OF(cell, 0);
     return cell < grid.cells ? (uint32_t)cell : grid.cells - 1;
 }
 
@@ -103,8 +104,8 @@ static double width_of(struct ped_grid grid, const uint32_t *counts, double tota
     high = high < 0 ? last : high;
     double sd = sqrt(squares / (total > 1 ? total - 1 : 1));
     double iqr = (high - low) / IQR_OF_SD;
-    double width = SCOTT * (iqr < sd ? iqr : sd) * pow(total, -0.2);
-    return width > WIDTH_MIN ? width : WIDTH_MIN;
+    double width = SCOTT * (MIN_OF(iqr, sd)) * pow(total, -0.2);
+    return MAX_OF(width, WIDTH_MIN);
 }
 
 static void density_of_numbers(struct ped_grid grid,
@@ -180,7 +181,7 @@ struct ped ped_of(struct ped_grid grid,
     AUTO_FREE double *best = mem_alloc_array(grid.cells, sizeof *best);
     AUTO_FREE uint32_t *shuffled = mem_alloc_array(len + 1, sizeof *shuffled);
     struct rng rng = rng_stream(0, 0, str_from(name), RNG_ORDER);
-    struct ped ped = { 0 };
+    struct ped ped = {};
     size_t top_len = 0;
     for (size_t i = 0; i < len; i++) {
         counts[cells[i]]++;

@@ -52,7 +52,7 @@ static inline double short_dot(const double *a, const double *b, size_t len)
 /* Independent sums let the compiler use vectors without reordering additions. */
 static double dot(const double *a, const double *b, size_t len)
 {
-    double sums[8] = { 0 };
+    double sums[8] = {};
     size_t i = 0;
     for (; i + 8 <= len; i += 8) {
         sums[0] += a[i] * b[i];

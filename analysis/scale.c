@@ -62,8 +62,8 @@ void scale_init(struct param_scale *scale,
     if (p->kind == PARAM_CHOICE) {
         rank_items(scale, p);
     } else if (!p->log || seen[0] > 0) {
-        low = min_f64(seen[0], low);
-        high = max_f64(seen[1], high);
+        low = MIN_OF(seen[0], low);
+        high = MAX_OF(seen[1], high);
     }
     if (scale->levels != 0) {
         double step = p->kind == PARAM_CHOICE || p->step == 0 ? 1 : p->step;
@@ -107,8 +107,8 @@ double scale_value(const struct param_scale *scale, double place)
     double own = 2 * (scale->from + logscale_unwarp(param->warp, place) * scale->half);
     if (scale->rank_of != NULL) {
         double rank = floor(own + 0.5);
-        rank = rank < 0 ? 0 : rank;
-        return scale->by_rank[(size_t)min_f64((double)param->items_len - 1, rank)];
+        rank = MAX_OF(0, rank);
+        return scale->by_rank[(size_t)MIN_OF((double)param->items_len - 1, rank)];
     }
     double value = scale->log ? logscale_exp(own) : own;
     bool inside = value >= param->low && value <= param->high;

@@ -7,6 +7,7 @@
 #include "analysis/importance.h"
 
 #include "analysis/internal.h"
+#include "base/minmax.h"
 #include "base/sort.h"
 
 /* Of a number's range; a choice has one for each item. */
@@ -40,8 +41,8 @@ add_pieces(const struct spread *spread, size_t f, const double *pieces, double *
         double from = choice ? (double)piece : edges[piece] * CELLS;
         double to = choice ? (double)piece + 1 : edges[piece + 1] * CELLS;
         for (size_t cell = (size_t)from; (double)cell < to; cell++) {
-            double begin = from > (double)cell ? from : (double)cell;
-            double end = to < (double)cell + 1 ? to : (double)cell + 1;
+            double begin = MAX_OF(from, (double)cell);
+            double end = MIN_OF(to, (double)cell + 1);
             cells[cell] += (end - begin) * pieces[piece];
         }
     }

@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "core/states.h"
 
 /* A value this many interquartile ranges outside the quartiles indicates diverged
@@ -68,7 +69,7 @@ quartiles_of(const struct counted *counted, size_t len, const double *values)
 static void set_fences(struct counted *counted, const double *values)
 {
     size_t len = counted->len;
-    size_t first_len = len < FIRST_TRIALS ? len : FIRST_TRIALS;
+    size_t first_len = MIN_OF(len, FIRST_TRIALS);
     struct quartiles first = quartiles_of(counted, first_len, values);
     struct quartiles all = quartiles_of(counted, len, values);
     double range = fmax(first.high - first.low, all.high - all.low);
@@ -186,7 +187,7 @@ static void take_values(struct trials_table *table,
         double value = clip_value(clip, trials->values[table->trials[i]]);
         table->y[i] = value;
         table->mean += value / (double)len;
-        most = fabs(value) > most ? fabs(value) : most;
+        most = MAX_OF(fabs(value), most);
     }
     /* Scale first, because the squares of huge deviations may overflow. */
     double unit = most > 0 ? most : 1;

@@ -151,7 +151,7 @@ struct sums {
 
 static struct sums sum_span(const struct grower *g, struct span span)
 {
-    struct sums sums = { 0 };
+    struct sums sums = {};
     for (uint32_t i = span.begin; i < span.end; i++) {
         const struct slot *slot = &g->slots[g->lists[i]];
         sums.wy += slot->wy;
@@ -323,7 +323,7 @@ void tree_grow(struct tree *tree,
 void tree_fini(struct tree *tree)
 {
     mem_free(tree->nodes);
-    *tree = (struct tree){ 0 };
+    *tree = (struct tree){};
 }
 
 double tree_predict(const struct tree *tree, const struct rows *rows, size_t row)

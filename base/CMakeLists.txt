@@ -8,6 +8,6 @@ set_source_files_properties(cholesky.c PROPERTIES COMPILE_OPTIONS "-O3;-fno-math
 
 add_module(base_sys sys)
 target_link_libraries(base_sys PUBLIC base Threads::Threads PRIVATE PkgConfig::uv ${CMAKE_DL_LIBS})
-# It is loaded when it is needed (sys/libcurl.c).
+# It is loaded when it is needed (sys/lazy.def).
 target_include_directories(base_sys SYSTEM PUBLIC
   $<TARGET_PROPERTY:PkgConfig::curl,INTERFACE_INCLUDE_DIRECTORIES>)

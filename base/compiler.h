@@ -5,7 +5,8 @@
 
 #include <stddef.h>
 
-/* The caller must look at the result; see IGNORE_ERR for the deliberate exception. */
+/* The caller must look at the result, as at each `enum err_code`; see IGNORE_ERR for
+ * the deliberate exception. */
 #define MUST_USE __attribute__((warn_unused_result))
 /* printf-checked function; both arguments are 1-based parameter positions. */
 #define PRINTF_LIKE(fmt_index, args_index)                                             \
@@ -30,11 +31,7 @@ NORETURN
 void unreachable_reached(const char *file, int line);
 #define UNREACHABLE() unreachable_reached(__FILE__, __LINE__)
 
-static inline void ignore_err(int code, const char *why)
-{
-    UNUSED(code);
-    UNUSED(why);
-}
+static inline void ignore_err(int, const char *) {}
 /* Drops a MUST_USE result; `why` is a string literal that says why that is right. */
 #define IGNORE_ERR(expr, why) ignore_err((int)(expr), "" why)
 

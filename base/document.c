@@ -21,7 +21,7 @@ static void node_fini(struct doc_node *node)
 void document_fini(struct document *doc)
 {
     vec_fini_all(&doc->nodes, node_fini);
-    *doc = (struct document){ 0 };
+    *doc = (struct document){};
 }
 
 bool document_add(struct document *doc, struct doc_node node)
@@ -270,7 +270,7 @@ static enum err_code on_event(struct reader *r, const yaml_event_t *event)
 /* libyaml gives no line for bytes it cannot decode, only their offset. */
 static yaml_mark_t mark_at(struct str text, size_t offset)
 {
-    yaml_mark_t mark = { 0 };
+    yaml_mark_t mark = {};
     for (size_t i = 0; i < offset && i < text.len; i++) {
         if (text.ptr[i] == '\n') {
             mark.line++;

@@ -60,17 +60,17 @@ struct document {
 enum err_code document_parse_yaml(struct str text,
                                   const char *source,
                                   struct document *doc,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* Also accepts comments, trailing commas, NaN and JSON5's keys and quotes. */
 enum err_code document_parse_json(struct str text,
                                   const char *source,
                                   struct document *doc,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* The root is a map with the full dotted names of all keys and headers. */
 enum err_code document_parse_toml(struct str text,
                                   const char *source,
                                   struct document *doc,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 void document_fini(struct document *doc);
 #define AUTO_DOCUMENT CLEANUP(document_fini)
 

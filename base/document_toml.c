@@ -68,14 +68,7 @@ static void skip_space(struct scanner *s)
 static void add_code_point(struct str digits, struct strbuf *out)
 {
     AUTO_FREE char *text = mem_strndup(digits.ptr, digits.len);
-    uint32_t point = (uint32_t)strtoul(text, NULL, 16);
-    static const uint8_t leads[] = { 0, 0xC0, 0xE0, 0xF0 };
-    unsigned more = (point >= 0x80 ? 1U : 0) + (point >= 0x800 ? 1U : 0)
-                    + (point >= 0x10000 ? 1U : 0);
-    strbuf_addc(out, (char)(leads[more] | (point >> (6 * more))));
-    while (more-- > 0) {
-        strbuf_addc(out, (char)(0x80U | ((point >> (6 * more)) & 0x3FU)));
-    }
+    strbuf_add_code_point(out, (uint32_t)strtoul(text, NULL, 16));
 }
 
 /* Reads what follows a backslash. */

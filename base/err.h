@@ -32,7 +32,12 @@
     X(ERR_INTERNAL,    "internal error",               1, 500, "INTERNAL_ERROR")
 
 #define ERR_ENUM(code, text, exit_status, http, mlflow) code,
-enum err_code { ERR_CODES(ERR_ENUM) ERR_NR };
+/* Callers must look at each code. This header is installed, and also compiles as C17. */
+enum
+#if defined __STDC_VERSION__ && __STDC_VERSION__ > 201710L
+[[nodiscard]]
+#endif
+err_code { ERR_CODES(ERR_ENUM) ERR_NR };
 #undef ERR_ENUM
 /* clang-format on */
 

@@ -17,17 +17,23 @@
 
 /* ERR_INVALID with what is wrong: empty, absolute, a part that is empty, `.` or `..`,
  * more parts than GLOB_PARTS_MAX, a set without an end. */
-enum err_code glob_check(struct str pattern, struct err *err) MUST_USE;
+enum err_code glob_check(struct str pattern, struct err *err);
 
 /* The path, relative and without `.` and `..`, matches as a whole. */
 bool glob_match(struct str pattern, struct str path);
 
-/* The same for one of several patterns, which spaces separate. */
+/* The same as in .gitignore: no name is hidden, and a final `**` needs at least one. */
+bool glob_match_git(struct str pattern, struct str path);
+
+/* glob_match for one of several patterns, which spaces separate. */
 bool glob_match_any(const char *patterns, const char *path);
 
 /* A name without slashes matches one part; a dot at its beginning is as any other
  * character. Takes at most pattern times name, whatever they are. */
 bool glob_part_match(struct str pattern, struct str name);
+
+/* The index behind the set that begins at `at`, or 0 if it has no end. */
+size_t glob_set_end(struct str pattern, size_t at);
 
 /* Something below the folder could match. "" is the folder that paths start from. */
 bool glob_reaches(struct str pattern, struct str folder);

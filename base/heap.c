@@ -74,7 +74,7 @@ static size_t place_of(const struct heap *heap, const struct heap_node *node)
 
 void heap_init(struct heap *heap)
 {
-    *heap = (struct heap){ 0 };
+    *heap = (struct heap){};
 }
 
 void heap_fini(struct heap *heap)
@@ -86,7 +86,7 @@ void heap_fini(struct heap *heap)
         heap->nodes[i]->index = 0;
     }
     mem_free(heap->nodes);
-    *heap = (struct heap){ 0 };
+    *heap = (struct heap){};
 }
 
 bool heap_node_is_queued(const struct heap_node *node)

@@ -21,7 +21,7 @@ void json_cleanup(json_t **value);
  * than JSON_BYTES_MAX bytes, NUL in strings, invalid UTF-8, text behind the value.
  * Errors say line and column. */
 enum err_code
-json_parse(const char *text, size_t text_len, json_t **out, struct err *err) MUST_USE;
+json_parse(const char *text, size_t text_len, json_t **out, struct err *err);
 
 /* The same with other limits, for long answers of servers; depth at most
  * JSON_DEPTH_MAX.
@@ -33,7 +33,7 @@ struct json_limits {
 enum err_code json_parse_within(struct str text,
                                 const struct json_limits *limits,
                                 json_t **out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* A number, or one of the strings "NaN", "Infinity", "-Infinity" (JSON has none). New
  * reference, never NULL. */
@@ -41,7 +41,7 @@ json_t *json_f64(double value);
 /* A string in which invalid UTF-8 becomes U+FFFD. New reference. */
 json_t *json_utf8(const char *text);
 /* Reads what json_f64 writes: a number or one of the three strings. */
-enum err_code json_f64_value(const json_t *value, double *out) MUST_USE;
+enum err_code json_f64_value(const json_t *value, double *out);
 
 /* Appends the text; reals in shortest round-trip form, keys in insertion order. pretty:
  * two spaces per level. Nesting must not exceed JSON_DEPTH_MAX (asserted). */
@@ -71,61 +71,49 @@ enum err_code json_get_str(const json_t *obj,
                            const char *key,
                            const char *path,
                            const char **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 enum err_code json_get_i64(const json_t *obj,
                            const char *key,
                            const char *path,
                            int64_t *out,
-                           struct err *err) MUST_USE;
-enum err_code json_get_f64(const json_t *obj,
-                           const char *key,
-                           const char *path,
-                           double *out,
-                           struct err *err) MUST_USE;
-enum err_code json_get_bool(const json_t *obj,
-                            const char *key,
-                            const char *path,
-                            bool *out,
-                            struct err *err) MUST_USE;
+                           struct err *err);
+enum err_code json_get_f64(
+    const json_t *obj, const char *key, const char *path, double *out, struct err *err);
+enum err_code json_get_bool(
+    const json_t *obj, const char *key, const char *path, bool *out, struct err *err);
 enum err_code json_get_array(const json_t *obj,
                              const char *key,
                              const char *path,
                              const json_t **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 enum err_code json_get_object(const json_t *obj,
                               const char *key,
                               const char *path,
                               const json_t **out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 enum err_code json_opt_str(const json_t *obj,
                            const char *key,
                            const char *path,
                            const char **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 enum err_code json_opt_i64(const json_t *obj,
                            const char *key,
                            const char *path,
                            int64_t *out,
-                           struct err *err) MUST_USE;
-enum err_code json_opt_f64(const json_t *obj,
-                           const char *key,
-                           const char *path,
-                           double *out,
-                           struct err *err) MUST_USE;
-enum err_code json_opt_bool(const json_t *obj,
-                            const char *key,
-                            const char *path,
-                            bool *out,
-                            struct err *err) MUST_USE;
+                           struct err *err);
+enum err_code json_opt_f64(
+    const json_t *obj, const char *key, const char *path, double *out, struct err *err);
+enum err_code json_opt_bool(
+    const json_t *obj, const char *key, const char *path, bool *out, struct err *err);
 enum err_code json_opt_array(const json_t *obj,
                              const char *key,
                              const char *path,
                              const json_t **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 enum err_code json_opt_object(const json_t *obj,
                               const char *key,
                               const char *path,
                               const json_t **out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 #endif

@@ -38,7 +38,7 @@ void json_reader_fail(struct json_reader *r, enum err_code code, const char *fmt
     PRINTF_LIKE(3, 4);
 /* Returns the first error. An unknown key takes precedence, since it may be the
  * misspelling of a missing one. */
-enum err_code json_reader_end(struct json_reader *r) MUST_USE;
+enum err_code json_reader_end(struct json_reader *r);
 
 /* Required fields. Borrowed from the object; "", 0 or NULL after an error. */
 const char *json_read_str(struct json_reader *r, const char *key);

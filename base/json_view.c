@@ -379,20 +379,6 @@ bool json_items_next(struct json_items *items,
 
 /* ---- strings ---- */
 
-static void add_utf8(uint32_t c, struct strbuf *out)
-{
-    static const unsigned char leads[] = { 0, 0, 0xC0, 0xE0, 0xF0 };
-    size_t len = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
-    if (len == 1) {
-        strbuf_addc(out, (char)c);
-        return;
-    }
-    strbuf_addc(out, (char)(leads[len] | c >> 6 * (len - 1)));
-    for (size_t i = len - 1; i > 0; i--) {
-        strbuf_addc(out, (char)(0x80u | (c >> 6 * (i - 1) & 0x3Fu)));
-    }
-}
-
 struct str json_view_string(struct str value, struct strbuf *room)
 {
     static const char signs[] = "bfnrt";
@@ -407,7 +393,7 @@ struct str json_view_string(struct str value, struct strbuf *room)
         strbuf_add(room, text.ptr, at);
         size_t len = 2;
         if (at + 1 < text.len && text.ptr[at + 1] == 'u') {
-            add_utf8((uint32_t)escaped_char(text, at, &len), room);
+            strbuf_add_code_point(room, (uint32_t)escaped_char(text, at, &len));
         } else if (at + 1 < text.len) {
             char c = text.ptr[at + 1];
             const char *sign = strchr(signs, c);

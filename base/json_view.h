@@ -27,8 +27,7 @@ enum json_view_kind {
 /* One value, with what Python adds to JSON. Errors say line and column. Refuses depth >
  * JSON_DEPTH_MAX, invalid UTF-8, half a surrogate pair. Of equal keys the last one
  * counts, which is for the caller to see. *value_out: without space around it. */
-enum err_code
-json_view_check(struct str text, struct str *value_out, struct err *err) MUST_USE;
+enum err_code json_view_check(struct str text, struct str *value_out, struct err *err);
 
 enum json_view_kind json_view_kind(struct str value);
 

@@ -5,6 +5,7 @@
 
 #include "base/ascii.h"
 #include "base/base.h"
+#include "base/minmax.h"
 
 bool loose_json_is_big_integer(struct str text)
 {
@@ -52,7 +53,7 @@ static size_t add_escape(struct str text, struct strbuf *out)
         strbuf_addf(out, "\\u00%.2s", text.ptr + 2);
         return 4;
     }
-    size_t len = text.len < 2 ? text.len : 2;
+    size_t len = MIN_OF(text.len, 2);
     size_t dropped = len == 2 && text.ptr[1] == '\'' ? 1 : 0;
     strbuf_add(out, text.ptr + dropped, len - dropped);
     return len;

@@ -159,14 +159,14 @@ static void table_fini(struct map_table *table)
     }
     mem_free(table->entries);
     mem_free(table->slots);
-    *table = (struct map_table){ 0 };
+    *table = (struct map_table){};
 }
 
 /* ---- u64 keys ---- */
 
 void map_u64_init(struct map_u64 *map)
 {
-    *map = (struct map_u64){ 0 };
+    *map = (struct map_u64){};
 }
 
 void map_u64_fini(struct map_u64 *map)
@@ -230,7 +230,7 @@ bool map_u64_next(const struct map_u64 *map,
 
 void map_str_init(struct map_str *map)
 {
-    *map = (struct map_str){ 0 };
+    *map = (struct map_str){};
 }
 
 void map_str_fini(struct map_str *map)

@@ -5,9 +5,11 @@
 #include "base/mem.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 
 #include <stdarg.h>
 #include <stdatomic.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,8 +58,10 @@ void *mem_alloc(size_t size)
 
 static size_t array_bytes(size_t n, size_t size)
 {
-    ASSERT(size == 0 || n <= SIZE_MAX / size);
-    return n * size;
+    size_t bytes = 0;
+    bool overflows = ckd_mul(&bytes, n, size);
+    ASSERT(!overflows);
+    return bytes;
 }
 
 void *mem_alloc_array(size_t n, size_t size)
@@ -155,8 +159,7 @@ static struct arena_block *block_add(struct arena *arena, size_t n)
         return NULL;
     }
     /* Blocks double with use, so n small allocations cost O(log n) calls of malloc. */
-    size_t cap =
-        arena->used_bytes > ARENA_BLOCK_BYTES ? arena->used_bytes : ARENA_BLOCK_BYTES;
+    size_t cap = MAX_OF(arena->used_bytes, ARENA_BLOCK_BYTES);
     if (cap > left - sizeof(struct arena_block)) {
         cap = left - sizeof(struct arena_block);
     }
@@ -177,10 +180,11 @@ static struct arena_block *block_add(struct arena *arena, size_t n)
 void *arena_alloc(struct arena *arena, size_t n)
 {
     ASSERT(arena->used_bytes <= arena->limit_bytes);
-    if (n > SIZE_MAX - ARENA_ALIGN) {
+    size_t rounded = 0;
+    if (ckd_add(&rounded, n, ARENA_ALIGN - 1)) {
         return NULL;
     }
-    size_t rounded = (n + ARENA_ALIGN - 1) / ARENA_ALIGN * ARENA_ALIGN;
+    rounded -= rounded % ARENA_ALIGN;
     struct arena_block *block = arena->blocks;
     if (block == NULL || rounded > block->cap - block->used) {
         block = block_add(arena, rounded);

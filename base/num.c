@@ -12,6 +12,7 @@
 #include <limits.h>
 #include <math.h>
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,11 +36,8 @@ static enum err_code parse_digits(struct str text, size_t from, uint64_t *out)
             return ERR_INVALID;
         }
         uint64_t digit = (uint64_t)(text.ptr[i] - '0');
-        if (value > (UINT64_MAX - digit) / 10) {
-            toobig = true; /* but read on: a letter further on is malformed */
-        } else {
-            value = value * 10 + digit;
-        }
+        /* But read on: a letter further on is malformed. */
+        toobig = toobig || ckd_mul(&value, value, 10) || ckd_add(&value, value, digit);
     }
     if (toobig) {
         return ERR_TOOBIG;
@@ -430,36 +428,26 @@ enum err_code i64_from_f64(double value, int64_t *out)
 
 int64_t num_add_sat_i64(int64_t a, int64_t b)
 {
-    if (b > 0 && a > INT64_MAX - b) {
-        return INT64_MAX;
-    }
-    if (b < 0 && a < INT64_MIN - b) {
-        return INT64_MIN;
-    }
-    return a + b;
-}
-
-static uint64_t magnitude_of(int64_t a)
-{
-    return a < 0 ? (uint64_t)(-(a + 1)) + 1 : (uint64_t)a;
+    int64_t sum = 0;
+    return !ckd_add(&sum, a, b) ? sum : b > 0 ? INT64_MAX : INT64_MIN;
 }
 
 int64_t num_mul_sat_i64(int64_t a, int64_t b)
 {
-    bool negative = (a < 0) != (b < 0);
-    uint64_t product = num_mul_sat_u64(magnitude_of(a), magnitude_of(b));
-    if (negative) {
-        return product > INT64_MAX ? INT64_MIN : -(int64_t)product;
-    }
-    return product > INT64_MAX ? INT64_MAX : (int64_t)product;
+    int64_t product = 0;
+    return !ckd_mul(&product, a, b) ? product
+           : (a < 0) != (b < 0)     ? INT64_MIN
+                                    : INT64_MAX;
 }
 
 uint64_t num_add_sat_u64(uint64_t a, uint64_t b)
 {
-    return a > UINT64_MAX - b ? UINT64_MAX : a + b;
+    uint64_t sum = 0;
+    return ckd_add(&sum, a, b) ? UINT64_MAX : sum;
 }
 
 uint64_t num_mul_sat_u64(uint64_t a, uint64_t b)
 {
-    return a != 0 && b > UINT64_MAX / a ? UINT64_MAX : a * b;
+    uint64_t product = 0;
+    return ckd_mul(&product, a, b) ? UINT64_MAX : product;
 }

@@ -10,6 +10,7 @@
 #include "base/num.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -87,7 +88,7 @@ static uint64_t shortest(const struct scaled *n)
         uint64_t digits = n->whole - n->whole % unit;
         uint64_t down = ((n->whole % unit) << n->shift) + n->rest;
         uint64_t up = (unit << n->shift) - down;
-        uint64_t off = down < up ? down : up;
+        uint64_t off = MIN_OF(down, up);
         if (down == up || (n->uneven && off > 0)) {
             return 0;
         }

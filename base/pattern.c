@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
@@ -51,7 +52,7 @@ static enum err_code compile(struct str text, pcre2_code **out, struct err *err)
                           | PCRE2_AUTO_CALLOUT,
                       &error, &offset, NULL);
     if (code == NULL) {
-        PCRE2_UCHAR reason[128] = { 0 };
+        PCRE2_UCHAR reason[128] = {};
         pcre2_get_error_message(error, reason, sizeof reason);
         return err_set(err, ERR_INVALID, "column %zu: %s", (size_t)offset + 1,
                        chars(reason));
@@ -211,7 +212,7 @@ enum err_code pattern_match(struct pattern *pattern,
         return ERR_TOOBIG;
     }
     const PCRE2_SIZE *at = pcre2_get_ovector_pointer(pattern->match);
-    size_t start = at[0] < at[1] ? at[0] : at[1]; /* \K can move the start behind */
+    size_t start = MIN_OF(at[0], at[1]); /* \K can move the start behind */
     match_out->whole = str_sub(subject, start, at[1] - start);
     match_out->end = next_from(subject, start, at[1]);
     for (size_t i = 0; i < pattern->groups_len; i++) {

@@ -24,8 +24,7 @@ struct pattern_match {
 /* Errors carry the offset: "column 7: missing closing parenthesis". At most
  * PATTERN_BYTES_MAX bytes and PATTERN_GROUPS_MAX named groups; a group name may be used
  * once. */
-enum err_code
-pattern_create(struct str text, struct pattern **out, struct err *err) MUST_USE;
+enum err_code pattern_create(struct str text, struct pattern **out, struct err *err);
 /* NULL allowed. */
 void pattern_destroy(struct pattern *pattern);
 
@@ -39,7 +38,7 @@ const char *pattern_group_name(const struct pattern *pattern, size_t index);
 enum err_code pattern_match(struct pattern *pattern,
                             struct str subject,
                             size_t from,
-                            struct pattern_match *match_out) MUST_USE;
+                            struct pattern_match *match_out);
 
 /* How much work the last search was, in steps of about 10 ns; one that found no place
  * to start took 0. */

@@ -4,6 +4,9 @@
 
 #include <stdint.h>
 
+#include "base/minmax.h"
+#include "base/text.h"
+
 /* What is no character: half of a surrogate pair, or half a unit at the end. */
 #define BROKEN      UINT32_MAX
 #define REPLACEMENT 0xFFFDU
@@ -31,24 +34,13 @@ static uint32_t next_char(struct units *units)
     uint32_t first = unit_at(units, 0);
     uint32_t second = first >= 0xD800 && first < 0xDC00 ? unit_at(units, 2) : BROKEN;
     bool is_pair = second >= 0xDC00 && second <= 0xDFFF;
-    size_t len = is_pair ? 4 : units->len < 2 ? units->len : 2;
+    size_t len = is_pair ? 4 : MIN_OF(units->len, 2);
     units->at += len;
     units->len -= len;
     if (is_pair) {
         return 0x10000 + ((first - 0xD800) << 10) + (second - 0xDC00);
     }
     return first >= 0xD800 && first <= 0xDFFF ? BROKEN : first;
-}
-
-static void add_char(uint32_t c, struct strbuf *out)
-{
-    unsigned bits = c < 0x80 ? 0 : c < 0x800 ? 6 : c < 0x10000 ? 12 : 18;
-    static const unsigned char marks[] = { 0x00, 0xC0, 0xE0, 0xF0 };
-    strbuf_addc(out, (char)(marks[bits / 6] | c >> bits));
-    while (bits > 0) {
-        bits -= 6;
-        strbuf_addc(out, (char)(0x80U | (c >> bits & 0x3FU)));
-    }
 }
 
 /* A compiler may not leave this out, as it may a memset before the memory is freed. */
@@ -65,12 +57,12 @@ static enum err_code from_utf16(struct units units, struct strbuf *text)
     struct strbuf out = STRBUF_INIT(text->max);
     /* At once, so that no smaller buffer is left behind: a unit has up to 3 bytes. */
     size_t most = units.len / 2 * 3;
-    bool good = strbuf_reserve(&out, most < text->max ? most : text->max) != NULL;
+    bool good = strbuf_reserve(&out, MIN_OF(most, text->max)) != NULL;
     while (good && units.len > 0) {
         uint32_t c = next_char(&units);
         good = c != BROKEN;
         if (good) {
-            add_char(c, &out);
+            strbuf_add_code_point(&out, c);
         }
     }
     enum err_code code = !good ? ERR_INVALID : out.toobig ? ERR_TOOBIG : ERR_OK;
@@ -182,7 +174,7 @@ plain_text_piece(struct plain_pieces *pieces, struct str bytes, struct strbuf *b
     struct units units = { (const unsigned char *)rest.ptr, rest.len, high };
     while (units.len > 0) {
         uint32_t c = next_char(&units);
-        add_char(c == BROKEN ? REPLACEMENT : c, buf);
+        strbuf_add_code_point(buf, c == BROKEN ? REPLACEMENT : c);
     }
     return strbuf_str(buf);
 }
@@ -200,7 +192,7 @@ static void add_mended(struct str bytes, struct strbuf *out)
         }
         strbuf_add_str(out, str_sub(bytes, at, good - at));
         if (good < bytes.len) {
-            add_char(REPLACEMENT, out);
+            strbuf_add_code_point(out, REPLACEMENT);
             good++;
         }
     }
@@ -208,10 +200,10 @@ static void add_mended(struct str bytes, struct strbuf *out)
 
 void plain_text_add(struct str bytes, struct strbuf *out)
 {
-    struct plain_pieces pieces = { 0 };
+    struct plain_pieces pieces = {};
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(out->max);
     add_mended(plain_text_piece(&pieces, bytes, &buf), out);
     if (pieces.held_len > 0) {
-        add_char(REPLACEMENT, out);
+        strbuf_add_code_point(out, REPLACEMENT);
     }
 }

@@ -12,7 +12,7 @@
  * else stays as it is, also what is no UTF-8. Replaced bytes are wiped, since they may
  * be a secret. ERR_INVALID: broken UTF-16; ERR_TOOBIG: longer than text->max as UTF-8.
  */
-enum err_code plain_text(struct strbuf *text) MUST_USE;
+enum err_code plain_text(struct strbuf *text);
 
 /* Appends the same text as valid UTF-8 without NUL: what is no character becomes
  * U+FFFD, which equals no name and no value. */

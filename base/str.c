@@ -6,6 +6,7 @@
 
 #include "base/ascii.h"
 #include "base/assert.h"
+#include "base/minmax.h"
 
 #include <string.h>
 #include <strings.h>
@@ -107,8 +108,8 @@ bool str_split_next(struct str *rest, char sep, struct str *part_out)
 
 static size_t min3(size_t a, size_t b, size_t c)
 {
-    size_t ab = a < b ? a : b;
-    return ab < c ? ab : c;
+    size_t ab = MIN_OF(a, b);
+    return MIN_OF(ab, c);
 }
 
 enum {
@@ -144,7 +145,7 @@ size_t str_distance(struct str a, struct str b)
 const char *
 str_nearest(struct str name, const char *const *candidates, size_t candidates_len)
 {
-    size_t best = name.len / 3 > 1 ? name.len / 3 : 1;
+    size_t best = MAX_OF(name.len / 3, 1);
     const char *nearest = NULL;
     for (size_t i = 0; i < candidates_len; i++) {
         struct str candidate = str_from(candidates[i]);

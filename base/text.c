@@ -16,6 +16,16 @@ uint32_t str_code_point(struct str one)
     return code;
 }
 
+void strbuf_add_code_point(struct strbuf *buf, uint32_t code)
+{
+    static const unsigned char leads[] = { 0, 0xC0, 0xE0, 0xF0 };
+    unsigned more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+    strbuf_addc(buf, (char)(leads[more] | code >> 6 * more));
+    while (more-- > 0) {
+        strbuf_addc(buf, (char)(0x80U | (code >> 6 * more & 0x3FU)));
+    }
+}
+
 bool str_contains(struct str text, const char *part)
 {
     return str_find(text, str_from(part)) < text.len;

@@ -14,6 +14,8 @@ static inline char str_at(struct str text, size_t at)
 
 /* The code point of one UTF-8 character, which is all of `one`. */
 uint32_t str_code_point(struct str one);
+/* Appends it as UTF-8. */
+void strbuf_add_code_point(struct strbuf *buf, uint32_t code);
 bool str_contains(struct str text, const char *part);
 bool str_eq_nocase(struct str a, struct str b);
 bool str_eq_nocase_c(struct str a, const char *b);

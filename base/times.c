@@ -5,6 +5,7 @@
 #include "base/times.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -46,8 +47,8 @@ static struct date date_of_days(int64_t days)
 
 size_t wall_format_iso(struct wall t, char text[NUM_TEXT_SIZE])
 {
-    int64_t ms = t.ms < WALL_MS_MIN ? WALL_MS_MIN : t.ms;
-    ms = ms > WALL_MS_MAX ? WALL_MS_MAX : ms;
+    int64_t ms = MAX_OF(WALL_MS_MIN, t.ms);
+    ms = MIN_OF(WALL_MS_MAX, ms);
     /* Shifted by whole 400-year eras so that all divisions are of positive numbers. */
     int64_t shifted = ms + (INT64_C(719468) + DAYS_PER_400_YEARS) * MS_PER_DAY;
     struct date date = date_of_days(shifted / MS_PER_DAY);
@@ -117,7 +118,7 @@ bool wall_parse_iso(struct str text, struct wall *out)
         char before;
     } fields[] = { { 4, 0, 9999, '\0' }, { 2, 1, 12, '-' }, { 2, 1, 31, '-' },
                    { 2, 0, 23, 'T' },    { 2, 0, 59, ':' }, { 2, 0, 60, ':' } };
-    int64_t values[ARRAY_LEN(fields)] = { 0 };
+    int64_t values[ARRAY_LEN(fields)] = {};
     int64_t digit = 0;
     int64_t zone_minutes = 0;
     for (size_t i = 0; i < ARRAY_LEN(fields); i++) {

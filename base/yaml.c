@@ -265,7 +265,7 @@ read_list(struct builder *b, const struct doc_node *from, struct yaml_node *list
 static enum err_code
 read_map(struct builder *b, const struct doc_node *from, struct yaml_node *map)
 {
-    struct map_str CLEANUP(map_str_fini) seen = { 0 };
+    struct map_str CLEANUP(map_str_fini) seen = {};
     AUTO_YAML struct yaml_node *key = NULL;
     const struct doc_node *child = from + 1;
     map->keys = mem_alloc_array(from->len / 2, sizeof(void *));
@@ -329,7 +329,7 @@ static enum err_code parse(const char *text,
         return err_set(err, ERR_TOOBIG, "%s: %zu bytes, at most %zu are allowed",
                        source_name, text_len, YAML_BYTES_MAX);
     }
-    AUTO_DOCUMENT struct document doc = { 0 };
+    AUTO_DOCUMENT struct document doc = {};
     enum err_code code =
         document_parse_yaml(str_from_n(text, text_len), source_name, &doc, err);
     if (doc.nodes.len == 0) {

@@ -46,14 +46,14 @@ enum err_code yaml_parse(const char *text,
                          size_t text_len,
                          const char *source_name,
                          struct yaml_node **root_out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* The same for files of other tools: aliases stand for what their anchor names, and
  * `<<` adds the keys of a map, or of several, that are not given beside it. */
 enum err_code yaml_parse_aliases(const char *text,
                                  size_t text_len,
                                  const char *source_name,
                                  struct yaml_node **root_out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Frees a tree; NULL allowed. Not called yaml_free, because libyaml exports a function
  * of that name and would call ours. */
 void yaml_node_free(struct yaml_node *root);
@@ -71,9 +71,9 @@ const char *yaml_kind_text(enum yaml_kind kind);
 enum yaml_scalar_kind yaml_scalar_kind(const struct yaml_node *node);
 /* ERR_INVALID when the node is not a scalar of that kind; f64 also takes integers. NaN
  * and infinities (".nan", "-.inf") are given as such. */
-enum err_code yaml_as_i64(const struct yaml_node *node, int64_t *out) MUST_USE;
-enum err_code yaml_as_f64(const struct yaml_node *node, double *out) MUST_USE;
-enum err_code yaml_as_bool(const struct yaml_node *node, bool *out) MUST_USE;
+enum err_code yaml_as_i64(const struct yaml_node *node, int64_t *out);
+enum err_code yaml_as_f64(const struct yaml_node *node, double *out);
+enum err_code yaml_as_bool(const struct yaml_node *node, bool *out);
 
 /* Value of a key of a map, or NULL (also when node is not a map). */
 const struct yaml_node *yaml_get(const struct yaml_node *node, const char *key);

@@ -47,7 +47,7 @@ static bool parse_digits(const char *digits, int base, int64_t *out)
 static bool parse_base_60(const char *digits, int64_t *out)
 {
     struct str rest = str_from(digits);
-    struct str part = { 0 };
+    struct str part = {};
     int64_t value = 0;
     for (bool first = true; str_split_next(&rest, ':', &part); first = false) {
         int64_t number = 0;

@@ -13,7 +13,7 @@
 enum err_code yaml_parse_python(struct str text,
                                 const char *source_name,
                                 struct yaml_node **root_out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* For yaml.c: respells one scalar. `tag` is NULL, or a standard tag's name such as
  * "float". False if the tag is unknown or does not fit the text. */

@@ -223,7 +223,7 @@ bool yaml_equal(const struct yaml_node *a, const struct yaml_node *b)
         const struct yaml_node *a;
         const struct yaml_node *b;
     };
-    AUTO_VEC VEC(struct pair) todo = { 0 };
+    AUTO_VEC VEC(struct pair) todo = {};
     vec_push(&todo, ((struct pair){ a, b }));
     while (todo.len > 0) {
         struct pair pair = vec_pop(&todo);

@@ -26,7 +26,7 @@ set_source_files_properties(top/screen.c PROPERTIES
 include(Embed)
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/docs/*.md")
 embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/docs_tree.c" PREFIX docs_tree
-  ROOT "${PROJECT_SOURCE_DIR}/docs" FILES ${pages})
+  ROOT "${PROJECT_SOURCE_DIR}/docs" FILES ${pages} "${PROJECT_SOURCE_DIR}/CHANGELOG.md")
 add_library(docs_tree STATIC "${CMAKE_CURRENT_BINARY_DIR}/docs_tree.c")
 target_link_libraries(cli PRIVATE docs_tree)
 

@@ -37,8 +37,8 @@ bool background_fork(struct background *background, int *status_out)
     AUTO_FD int read_end = ends[0];
     AUTO_FD int write_end = ends[1];
     if (child < 0) {
-        struct err err = { 0 };
-        err_set_errno(&err, error, "cannot start the background process");
+        struct err err = {};
+        (void)err_set_errno(&err, error, "cannot start the background process");
         *status_out = output_fail(&err);
         return false;
     }

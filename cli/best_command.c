@@ -117,7 +117,7 @@ int best_command(const struct opts *opts, json_t *args)
     const char *source = opts->values[OPT_SOURCE];
     enum output_format format = OUTPUT_TABLE;
     uint32_t count = 0;
-    struct err err = { 0 };
+    struct err err = {};
     struct opt_reader r = { .opts = opts, .err = &err };
     opt_u32(&r, OPT_TOP, 1, &count);
     json_put_i64(args, "count", count);

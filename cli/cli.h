@@ -27,7 +27,7 @@ bool background_fork(struct background *background, int *status_out);
 /* In the child: sends its output to the end of the file, and lets the parent exit. */
 enum err_code background_leave_terminal(struct background *background,
                                         const char *log_path,
-                                        struct err *err) MUST_USE;
+                                        struct err *err);
 
 /* ---- commands.c: the table of commands, from which dispatch, help, manual pages and
  * completion are derived. */
@@ -133,7 +133,7 @@ enum err_code follow_sweep(const struct where *where,
                            const char *id,
                            uint64_t total,
                            bool quiet,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* When to stop waiting for a sweep that is not done. */
 struct follow_limits {
@@ -149,15 +149,14 @@ enum err_code follow_sweep_within(const struct where *where,
                                   uint64_t total,
                                   bool quiet,
                                   const struct follow_limits *limits,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 /* ---- sweep_option.c: the FILE argument of run, submit and plan, with --set applied.
  */
 
 /* As spec_file_read for the first argument. Each --set overrides a key of the file,
  * except those that belong to --pool. */
-enum err_code sweep_option_read(const struct opts *opts,
-                                struct spec_file *out,
-                                struct err *err) MUST_USE;
+enum err_code
+sweep_option_read(const struct opts *opts, struct spec_file *out, struct err *err);
 
 #endif

@@ -17,6 +17,7 @@
 #include "agent/identity.h"
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/sys/anchor.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
@@ -231,7 +232,7 @@ static void say_trouble(struct work *work, const char *text)
         return;
     }
     work->tell_ms = work->told ? work->tell_ms * 2 : TELL_MS_FIRST;
-    work->tell_ms = work->tell_ms > TELL_MS_MAX ? TELL_MS_MAX : work->tell_ms;
+    work->tell_ms = MIN_OF(TELL_MS_MAX, work->tell_ms);
     work->told = true;
     work->told_at = now;
     if (strstr(text, work->endpoint) != NULL) { /* once is enough */
@@ -393,7 +394,7 @@ static void choose_route(struct work *work, bool is_connected, int64_t now_ms)
                                        !is_connected && fsx_exists(work->socket) };
     AUTO_FREE char *tunnel = mem_printf("ipc://%s", work->socket);
     struct transport *transport = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (!route_decide(&work->route, &facts) || strcmp(tunnel, work->endpoint) == 0) {
         return;
     }
@@ -411,7 +412,7 @@ static void on_access_read(void *ctx, const char *endpoint)
 {
     struct work *work = ctx;
     struct transport *transport = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (endpoint == NULL && !work->other_keys_told) {
         output_say("'%s' now has the keys of another coordinator; staying with %s",
                    work->access_path, work->endpoint);
@@ -487,7 +488,7 @@ static void work_init(struct work *work)
 
 static int work_run(struct work *work, const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     work_init(work);
     if (lifetime_begin(work, opts, &err) != ERR_OK
         || make_agent(work, opts, &err) != ERR_OK) {
@@ -663,7 +664,7 @@ static struct anchor *anchor_project(const char *work_dir)
 static int cmd_agent(const struct opts *opts)
 {
     struct work work = { .hub = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     struct access access = { .endpoint = NULL };
     const char *folder = opts->values[OPT_WORK_DIR];
     AUTO_FREE char *token = mem_strdup(token_given(opts));

@@ -110,7 +110,7 @@ static int cmd_agents(const struct opts *opts)
     AUTO_JSON json_t *agents = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (output_format_get(opts, &format, &err) != ERR_OK
         || request(opts, "agents", NULL, &agents, &err) != ERR_OK) {
         return output_fail(&err);
@@ -140,7 +140,7 @@ static int cmd_drain(const struct opts *opts)
     AUTO_JSON json_t *response = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     json_put_str(args, "agent", opts->args[0]);
     json_put_bool(args, "undo", opt_given(opts, OPT_UNDO));
     if (output_format_get(opts, &format, &err) != ERR_OK

@@ -22,6 +22,7 @@
 #include "client/connection/sweep_list.h"
 #include "core/work_files.h"
 #include "package/link.h"
+#include "package/rules/model_choice.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
@@ -122,14 +123,14 @@ enum layout {
 static char *project_place(const char *path, const char *dir, struct err *err)
 {
     if (!text_has_head(path, WORK_FILES_DIR, '/')) {
-        err_set(err, ERR_INVALID,
-                "skipped, because it is not in " WORK_FILES_DIR "; use --to");
+        (void)err_set(err, ERR_INVALID,
+                      "skipped, because it is not in " WORK_FILES_DIR "; use --to");
         return NULL;
     }
     AUTO_FREE char *to = fsx_path_join(dir, path + sizeof WORK_FILES_DIR);
     struct stat status;
     if (lstat(to, &status) == 0) {
-        err_set(err, ERR_EXISTS, "skipped, because '%s' exists", to);
+        (void)err_set(err, ERR_EXISTS, "skipped, because '%s' exists", to);
         return NULL;
     }
     return mem_take(&to);
@@ -146,8 +147,8 @@ static char *fetch_one(struct look *look,
     const char *cell = json_str(file, "cell");
     if (!str_is_inner_path(str_from(path))
         || (cell != NULL && !str_is_inner_path(str_from(cell)))) {
-        err_set(err, ERR_INVALID,
-                "skipped, because its path points outside the target directory");
+        (void)err_set(err, ERR_INVALID,
+                      "skipped, because its path points outside the target directory");
         return NULL;
     }
     if (strcmp(dir, STDOUT_NAME) == 0) {
@@ -195,7 +196,7 @@ static int
 fetch(struct look *look, const json_t *files, const char *dir, enum layout layout)
 {
     int status = 0;
-    VEC(char *) links = { 0 };
+    VEC(char *) links = {};
     struct download download = { .reported_at = clock_mono() };
     for (size_t i = 0; i < json_array_size(files); i++) {
         download.total += (uint64_t)json_int(json_array_get(files, i), "size");
@@ -203,7 +204,7 @@ fetch(struct look *look, const json_t *files, const char *dir, enum layout layou
     look_on_received(look, report_download, &download);
     for (size_t i = 0; i < json_array_size(files); i++) {
         const json_t *file = json_array_get(files, i);
-        struct err err = { 0 };
+        struct err err = {};
         AUTO_FREE char *written = fetch_one(look, file, dir, layout, &err);
         if (written == NULL) {
             output_say("%s: %s", json_text(file, "path"), err.msg);
@@ -214,7 +215,7 @@ fetch(struct look *look, const json_t *files, const char *dir, enum layout layou
     }
     /* Last, so that nothing is written through one. */
     for (size_t i = 0; i < links.len; i++) {
-        struct err err = { 0 };
+        struct err err = {};
         if (link_restore(dir, links.ptr[i], strlen(LINK_SUFFIX), &err) != ERR_OK) {
             output_say("%s", err.msg);
         }
@@ -227,6 +228,40 @@ fetch(struct look *look, const json_t *files, const char *dir, enum layout layou
 /* ---- the verb ---------------------------------------------------------------------
  */
 
+static enum err_code
+keep_model(struct look *look, const char *run, json_t *files, struct err *err)
+{
+    AUTO_JSON json_t *trial = nullptr;
+    AUTO_JSON json_t *all = json_copy(files);
+    if (look_ask(look, "show", "ref", run, &trial, err) != ERR_OK) {
+        return err->code;
+    }
+    const char *name = json_text(trial, "name");
+    const char *model = json_str(json_object_get(trial, "model"), "path");
+    if (json_str(trial, "sweep_id") == nullptr) {
+        return err_set(err, ERR_USAGE, "--model needs a trial, such as last/best");
+    }
+    if (model == nullptr) {
+        return err_set(
+            err, ERR_NOTFOUND,
+            "%s has no stored model; list its files with winnow artifacts %s", name,
+            name);
+    }
+    if (model[0] == '/') {
+        return err_set(err, ERR_NOTFOUND,
+                       "the model of %s is not an artifact, but stays at '%s'", name,
+                       model);
+    }
+    json_array_clear(files);
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        json_t *file = json_array_get(all, i);
+        if (model_includes(str_from(model), json_text(file, "path"))) {
+            json_push(files, json_incref(file));
+        }
+    }
+    return ERR_OK;
+}
+
 static enum err_code find_files(struct look *look,
                                 const struct opts *opts,
                                 const json_t *runs,
@@ -236,6 +271,7 @@ static enum err_code find_files(struct look *look,
     AUTO_JSON json_t *files = NULL;
     /* An MLflow client may have attached files to the matrix itself. */
     if (json_str(json_array_get(runs, 0), "name") == NULL
+        || opt_given(opts, OPT_ONLY_MODEL)
         || look_ask(look, "artifacts", "run", opts->args[0], &files, NULL) != ERR_OK) {
         files = json_array();
     }
@@ -243,7 +279,9 @@ static enum err_code find_files(struct look *look,
         AUTO_JSON json_t *own = NULL;
         const json_t *run = json_array_get(runs, i);
         if (look_ask(look, "artifacts", "run", json_text(run, "id"), &own, err)
-            != ERR_OK) {
+                != ERR_OK
+            || (opt_given(opts, OPT_ONLY_MODEL)
+                && keep_model(look, json_text(run, "id"), own, err) != ERR_OK)) {
             return err->code;
         }
         sweep_list_add_rows(run, own, files);
@@ -310,6 +348,24 @@ warn_of_missing(struct look *look, const struct where *where, const json_t *run)
     }
 }
 
+static void
+warn_of_other_value(struct look *look, const struct opts *opts, const json_t *run)
+{
+    AUTO_JSON json_t *trial = nullptr;
+    if (!opt_given(opts, OPT_ONLY_MODEL)
+        || look_ask(look, "show", "ref", json_text(run, "id"), &trial, nullptr)
+               != ERR_OK) {
+        return;
+    }
+    const json_t *model = json_object_get(trial, "model");
+    if (json_is_false(json_object_get(model, "is_result"))) {
+        output_say("warning: no save has the value of %s; its model is that of step "
+                   "%lld, where the value was %.6g",
+                   json_text(trial, "name"), (long long)json_int(model, "step"),
+                   json_num(model, "value"));
+    }
+}
+
 static int cmd_artifacts(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -317,7 +373,7 @@ static int cmd_artifacts(const struct opts *opts)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
     enum output_format format = OUTPUT_TABLE;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *runs = NULL;
     const char *into = opts->values[OPT_INTO];
     const char *dir = text_or(opts->values[OPT_TO], into);
@@ -338,18 +394,19 @@ static int cmd_artifacts(const struct opts *opts)
             return output_fail(&err);
         }
         warn_of_missing(look, &where, run);
+        warn_of_other_value(look, opts, json_array_get(runs, i));
         is_sweep = strcmp(json_text(run, "kind"), "sweep") == 0;
     }
     if (into != NULL
         && (is_sweep || json_array_size(runs) > 1 || opt_given(opts, OPT_TO))) {
-        err_set(&err, ERR_USAGE,
-                "--into needs one trial, such as last/best, and no --to");
+        (void)err_set(&err, ERR_USAGE,
+                      "--into needs one trial, such as last/best, and no --to");
         return output_fail(&err);
     }
     bool to_stdout = dir != NULL && strcmp(dir, STDOUT_NAME) == 0;
     if (to_stdout && json_array_size(files) != 1) {
-        err_set(&err, ERR_USAGE, "--to - needs exactly one file, but %zu match",
-                json_array_size(files));
+        (void)err_set(&err, ERR_USAGE, "--to - needs exactly one file, but %zu match",
+                      json_array_size(files));
         return output_fail(&err);
     }
     if (dir != NULL && json_array_size(files) == 0) {
@@ -376,7 +433,7 @@ static int cmd_artifacts(const struct opts *opts)
 /* clang-format off */
 const struct verb cli_artifacts = {
     .name = "artifacts", .fn = cmd_artifacts, .args = "RUN [PATH...]", .args_min = 1,
-    .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_TO, OPT_INTO),
+    .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_TO, OPT_INTO, OPT_ONLY_MODEL),
     .summary = "List or download the artifacts of a run",
     .text = "PATH is a file, a directory or a pattern such as 'models/e*.pt'; the default is\n"
             "all files. If RUN is a sweep, this covers all its trials, and --to creates one\n"
@@ -387,6 +444,7 @@ const struct verb cli_artifacts = {
             REF_TEXT,
     .example = "  winnow artifacts last/17\n"
                "  winnow artifacts last/best --to out\n"
+               "  winnow artifacts last/best --model --to out\n"
                "  winnow artifacts last/17 model.pt --to out\n"
                "  winnow artifacts last/17 report.txt --to - | less\n",
 };

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 #include "client/ask_tell/ask_tell.h"
@@ -39,7 +40,7 @@ static enum err_code write_answers(struct lines *lines, struct err *err)
         if (n < 0 && errno != EINTR) {
             return err_set_errno(err, errno, "standard output");
         }
-        at += n > 0 ? n : 0;
+        at += MAX_OF(n, 0);
         left -= n > 0 ? (size_t)n : 0;
     }
     strbuf_reset(&lines->answers);
@@ -132,7 +133,6 @@ static enum err_code prepare_start(const struct opts *opts,
     if (sweep_spec_parse(&input, &spec, err) != ERR_OK) {
         return ERR_OK;
     }
-    spec_file_warn_guess_off_grid(file, spec, output_say);
     *has_command = spec->command != NULL;
     return spec_file_read_imports(file, spec, where, opt_given(opts, OPT_NEW), err);
 }
@@ -185,7 +185,7 @@ static int fail(enum output_format format, const struct err *err)
 static int cmd_ask_tell(const struct opts *opts)
 {
     struct ask_tell *study = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum output_format format = OUTPUT_TABLE;
     if (output_format_get(opts, &format, &err) != ERR_OK
         || open_study(opts, &study, &err) != ERR_OK) {

@@ -167,7 +167,7 @@ back_up(const char *home, const char *to, bool keep_going, struct err *err)
 static int cmd_backup(const struct opts *opts)
 {
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *to = mem_strdup(opts->args[0]);
     for (size_t len = strlen(to); len > 1 && to[len - 1] == '/'; len--) {
         to[len - 1] = '\0';

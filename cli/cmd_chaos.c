@@ -122,7 +122,7 @@ make_places(const struct opts *opts, struct places *places, struct err *err)
 /* What was made goes. */
 static void remove_places(const struct places *places)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (places->apart && places->folder != NULL
         && fsx_remove_tree(places->folder, &err) != ERR_OK) {
         output_say("%s", err.msg);
@@ -229,7 +229,7 @@ static int
 run_chaos(const struct chaos_config *config, enum output_format format, bool *kept)
 {
     struct chaos_report report;
-    struct err err = { 0 };
+    struct err err = {};
     int status = EXIT_INTERRUPTED;
     chaos_report_init(&report);
     enum err_code code = chaos_break(config, &report, &err);
@@ -291,7 +291,7 @@ static int cmd_chaos(const struct opts *opts)
                                    .quiet = opt_given(opts, OPT_QUIET),
                                    .warn = output_say };
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     bool kept = false;
     enum err_code code = output_format_get(opts, &format, &err);
     code = code == ERR_OK ? read_options(opts, &config, &err) : code;
@@ -320,7 +320,7 @@ static int cmd_chaos(const struct opts *opts)
 
 static int cmd_chaos_trial(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int status = 0;
     bool has_command = opts->raw_argc >= 2 && strcmp(opts->raw_argv[0], "--") == 0;
     char **argv = has_command ? opts->raw_argv + 1 : NULL;

@@ -101,21 +101,6 @@ static bool is_search(struct compare *compare, const char *text, const json_t *r
     return false;
 }
 
-/* With --metric, a trial is read as `winnow table` reads it then. */
-static enum err_code read_shown(const struct compare *compare,
-                                const char *ref,
-                                json_t **out,
-                                struct err *err)
-{
-    AUTO_JSON json_t *args = json_object_with("ref", ref);
-    json_put_optional(args, "metric", compare->opts->values[OPT_METRIC]);
-    /* An older coordinator refuses that field. */
-    return opt_given(compare->opts, OPT_METRIC)
-                   && look_query(compare->look, "show", args, out, NULL) == ERR_OK
-               ? ERR_OK
-               : look_ask(compare->look, "show", "ref", ref, out, err);
-}
-
 /* The best run of a search under the name and id of the search, with the `subject`
  * that selected it. */
 static enum err_code read_best(const struct compare *compare,
@@ -136,7 +121,8 @@ static enum err_code read_best(const struct compare *compare,
         return err->code;
     }
     json_t *trial = json_array_get(best, 0);
-    if (read_shown(compare, json_text(trial, "run_id"), out, err) != ERR_OK) {
+    if (look_ask(compare->look, "show", "ref", json_text(trial, "run_id"), out, err)
+        != ERR_OK) {
         return err->code;
     }
     if (trial_missed_fidelity(trial) != NULL) {
@@ -165,7 +151,7 @@ static enum err_code
 read_run(struct compare *compare, const char *text, json_t **out, struct err *err)
 {
     AUTO_JSON json_t *own = NULL;
-    enum err_code code = read_shown(compare, text, &own, err);
+    enum err_code code = look_ask(compare->look, "show", "ref", text, &own, err);
     if (!is_search(compare, text, own)) {
         *out = mem_take(&own);
         return code;
@@ -578,7 +564,7 @@ static void add_setups(struct compare *compare)
         AUTO_JSON json_t *setup = NULL;
         const char *id = text_or(json_str(run, "best_id"), json_text(run, "run_id"));
         IGNORE_ERR(look_ask(compare->look, "setup", "run", id, &setup, NULL),
-                   "an older coordinator has none");
+                   "then the table has no such rows");
         if (json_object_size(setup) == 0) {
             return;
         }
@@ -664,7 +650,7 @@ static void warn_of_other_data(const struct compare *compare)
     AUTO_JSON json_t *hashes = json_object();
     for (size_t i = 0; i < compare->len; i++) {
         AUTO_JSON json_t *found = NULL;
-        struct err ignored = { 0 };
+        struct err ignored = {};
         IGNORE_ERR(look_ask(compare->look, "lineage", "run",
                             json_text(compare->runs[i], "run_id"), &found, &ignored),
                    "then no data is known");
@@ -697,7 +683,7 @@ static int cmd_compare(const struct opts *opts)
                                .same = json_array() };
     enum output_format format = OUTPUT_TABLE;
     int status = 0;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = list_open(opts, &format, &compare.look, &err);
     for (size_t i = 0; i < opts->args_len && code == ERR_OK; i++) {
         code = add_run(&compare, opts->args[i], &err);

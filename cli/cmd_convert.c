@@ -103,15 +103,15 @@ read_request(struct convert_request *request, char **words, struct err *err)
 
 static int cmd_convert(const struct opts *opts)
 {
-    struct err err = { 0 };
-    struct convert_request request = { .has_gpu = offer_count_gpus() > 0 };
+    struct err err = {};
+    struct convert_request request = { .gpus = offer_count_gpus() };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
     if (read_request(&request, opts->raw_argv, &err) != ERR_OK
         || convert_sweep(&request, output_say, &text, &err) != ERR_OK) {
         return output_fail(&err);
     }
     /* An invalid result is printed too, so that it can be fixed by hand. */
-    enum err_code code = sweep_check(strbuf_str(&text), (struct str){ 0 }, &err);
+    enum err_code code = sweep_check(strbuf_str(&text), (struct str){}, &err);
     int status = output_flush(&text);
     return status == 0 && code != ERR_OK ? output_fail(&err) : status;
 }

@@ -68,9 +68,8 @@ static void serve_end(struct serve *serve, int status)
     }
 }
 
-static void on_signal(void *ctx, enum end_level level)
+static void on_signal(void *ctx, enum end_level)
 {
-    UNUSED(level);
     serve_end(ctx, 0);
 }
 
@@ -144,7 +143,7 @@ static int say_ready(const struct serve *serve, const char *home)
 static int print_invite(const struct serve *serve, const char *home)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     struct invite_request wish = { .home = home,
                                    .endpoint =
                                        coordinator_endpoint(serve->coordinator) };
@@ -159,7 +158,7 @@ static int print_invite(const struct serve *serve, const char *home)
 /* Tells everybody where it is; gives an exit status. */
 static int announce(const struct serve *serve, const char *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (share(serve, home, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -303,7 +302,7 @@ static int cmd_coordinator(const struct opts *opts)
 {
     struct serve serve = { .status = 0 };
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve_home(opts, &where);
     serve_init(&serve);
     serve.share = opts->values[OPT_SHARE];
@@ -312,7 +311,7 @@ static int cmd_coordinator(const struct opts *opts)
         || where_prepare_home(&where, &err) != ERR_OK
         || prepare_keys(&serve, where.home, &err) != ERR_OK
         || open_when_free(&serve, opts, where.home, &err) != ERR_OK) {
-        owner_explain(where.home, HOME_NAMES, err.code, &err);
+        (void)owner_explain(where.home, HOME_NAMES, err.code, &err);
         serve.status = serve.closing ? 0 : output_fail(&err);
         on_closed(&serve);
     } else {
@@ -332,9 +331,8 @@ static void on_unneeded(void *ctx)
 }
 
 /* Its commands are sent the error. */
-static void on_fatal_quietly(void *ctx, const struct err *err)
+static void on_fatal_quietly(void *ctx, const struct err *)
 {
-    UNUSED(err);
     serve_end(ctx, 0);
 }
 
@@ -360,7 +358,7 @@ static void preload_zmq(void *unused)
 static int cmd_on_demand(const struct opts *opts)
 {
     struct serve serve = { .status = 0 };
-    struct err err = { 0 };
+    struct err err = {};
     close_inherited_files();
     IGNORE_ERR(chdir("/"), "it only frees the directory");
     serve_init(&serve);

@@ -24,7 +24,7 @@ static int cmd_doctor(const struct opts *opts)
     AUTO_JSON json_t *checks = json_array();
     enum output_format format = OUTPUT_TABLE;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     if (output_format_get(opts, &format, &err) != ERR_OK) {
         return output_fail(&err);
     }

@@ -4,6 +4,7 @@
  * single keys, an editor. Does not know what may be edited
  * (coordinator/engine/commands/engine_edit.c). */
 #include "base/yaml.h"
+#include "cli/gpu_request.h"
 #include "cli/io/io.h"
 
 #include <string.h>
@@ -140,6 +141,15 @@ make_text(const struct opts *opts, struct edited *edited, struct err *err)
         if (code == ERR_OK) {
             spec_file_use_mlproject(&edited->file, edited->text);
         }
+        if (code == ERR_OK && project_is_frozen(edited->text)) {
+            spec_file_isolate(&edited->file, NULL); /* as `run` did */
+        }
+        if (code == ERR_OK) {
+            struct where where;
+            where_resolve(opts, &where);
+            gpu_request_add(&edited->file, (struct gpu_wish){ .home = where.home,
+                                                              .edited = edited->text });
+        }
         return code;
     }
     if (opts->repeats_len > 0 || opt_given(opts, OPT_RESUME)) {
@@ -242,7 +252,7 @@ static json_t *changed_files(const struct where *where,
 {
     CLEANUP(manifest_fini) struct manifest was = { .place = NULL };
     CLEANUP(manifest_fini) struct manifest is = { .place = NULL };
-    struct manifest_changes changes = { 0 };
+    struct manifest_changes changes = {};
     if (!read_package(where, json_str(edited->shown, "project"), &was)
         || !read_package(where, package, &is)) {
         return NULL;
@@ -287,7 +297,7 @@ static enum err_code send_project(const struct where *where,
                                   struct err *err)
 {
     struct sweep_spec *spec = NULL;
-    struct err why = { 0 };
+    struct err why = {};
     bool packed = json_object_get(edited->shown, "project") != NULL;
     if (edited->file.project.folder == NULL || (!another && !packed)
         || spec_file_parse(&edited->file, output_say, &spec, NULL) != ERR_OK) {
@@ -502,7 +512,7 @@ void snapshot_update(const struct where *where,
     struct snapshot self = {
         .where = where, .request = request, .changes = changes, .taken = taken
     };
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = look_open(where, &look, &err);
     AUTO_JSON json_t *sweeps = code == ERR_OK ? sweep_list(look, ref) : NULL;
     for (size_t i = 0; i < json_array_size(sweeps) && code == ERR_OK; i++) {
@@ -562,12 +572,15 @@ static void keep_or_remove(const struct edited *edited, bool done)
     }
 }
 
-static void say_freed(uint64_t before, uint64_t after)
+static void say_freed(uint64_t before, uint64_t after, const char *keys)
 {
     char size[NUM_TEXT_SIZE];
     if (after < before) {
         num_format_size_about(before - after, size);
         output_say("deleted %s of files that keep_files no longer keeps", size);
+    } else if (before > 0 && strcmp(keys, "keep_files.best") == 0) {
+        output_say("no files were deleted: the smallest ones of every trial stay, up "
+                   "to keep_files.others");
     }
 }
 
@@ -576,7 +589,7 @@ static int cmd_edit(const struct opts *opts)
     AUTO_JSON json_t *answer = NULL;
     struct edited edited = { .id = NULL };
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     bool held = true;
     enum output_format format = OUTPUT_TABLE;
     where_resolve(opts, &where);
@@ -598,7 +611,8 @@ static int cmd_edit(const struct opts *opts)
                  : opt_given(opts, OPT_QUIET) /* by `resume`, which reports itself */
                      ? 0
                      : print_answer(opts, &where, answer, format, held);
-    say_freed(stored, done && may_free ? kept_files_size(&where, edited.id) : stored);
+    say_freed(stored, done && may_free ? kept_files_size(&where, edited.id) : stored,
+              json_text(answer, "changed"));
     keep_or_remove(&edited, done);
     edited_fini(&edited);
     return status;

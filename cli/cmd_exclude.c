@@ -63,7 +63,7 @@ static int cmd_exclude(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     struct where where;
     bool held = true;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK
         || trial_args_read(opts, &where, &args, &err) != ERR_OK) {

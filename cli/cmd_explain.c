@@ -33,7 +33,7 @@ static enum err_code ask_engine(const struct where *where,
          * option. */
         AUTO_JSON json_t *args = json_pack("{sssIsb}", "sweep", sweep, "trial",
                                            (json_int_t)trial, "alone", true);
-        if (where_call(where, "explain", args, now_out, &(struct err){ 0 }) == ERR_OK) {
+        if (where_call(where, "explain", args, now_out, &(struct err){}) == ERR_OK) {
             return ERR_OK;
         }
     }
@@ -148,7 +148,7 @@ static void choose_cell(struct look *look, const struct where *where, json_t *ar
     const char *ref = json_text(args, "ref");
     AUTO_JSON json_t *cells = NULL;
     AUTO_JSON json_t *now = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (look_ask(look, "cells", "ref", ref, &cells, &err) == ERR_OK
         && json_array_size(cells) > 0
         && where_explain(where, ref, NULL, &now, &err) == ERR_OK) {
@@ -203,7 +203,7 @@ static int cmd_explain(const struct opts *opts)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
     AUTO_JSON json_t *found = NULL;
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (output_format_get(opts, &format, &err) != ERR_OK
         || explain(opts, format == OUTPUT_TABLE, &found, &err) != ERR_OK) {
         return output_fail(&err);

@@ -174,6 +174,17 @@ static enum err_code add_named_columns(struct export *export, struct err *err)
     return code;
 }
 
+static bool is_users_column(void *look, const char *name)
+{
+    AUTO_FREE char *filter =
+        mem_printf("%s IS NOT NULL AND " CHECK_PARAM " IS NULL", name);
+    AUTO_JSON json_t *args = json_object_with("filter", filter);
+    AUTO_JSON json_t *found = nullptr;
+    json_put_i64(args, "max_results", 1);
+    return look_query(look, "search", args, &found, nullptr) != ERR_OK
+           || json_array_size(json_object_get(found, "runs")) > 0;
+}
+
 static enum err_code write_heading(struct export *export, bool points, struct err *err)
 {
     if (export->lines) {
@@ -187,8 +198,8 @@ static enum err_code write_heading(struct export *export, bool points, struct er
         export_add_collected(json_array_get(export->sources, i), &export->columns);
     }
     enum err_code code = points ? ERR_OK : add_named_columns(export, err);
-    column_order_fix_export(export->columns.names.ptr, export->columns.names.len,
-                            export->look);
+    last_columns_move(export->columns.names.ptr, export->columns.names.len, nullptr,
+                      is_users_column, export->look);
     add_line(export, NULL);
     return code;
 }
@@ -294,7 +305,7 @@ check_postgres(const struct opts *opts, const struct where *where, struct err *e
 static int to_postgres(const struct opts *opts)
 {
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     struct opt_reader reader = { .opts = opts, .err = &err };
     AUTO_FREE const char **names =
         mem_alloc_array(opts->repeats_len + 1, sizeof *names);
@@ -327,7 +338,7 @@ static int to_mlflow(const struct opts *opts)
                                           OPT_DEPTH, OPT_EXPERIMENT };
     AUTO_LOOK struct look *look = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     bool complete = false;
     if (refuse_others(opts, OPT_MLFLOW, others, ARRAY_LEN(others), &err) != ERR_OK) {
         return output_fail(&err);
@@ -360,7 +371,7 @@ static int cmd_export(const struct opts *opts)
                              .objectives = json_object() };
     bool points = opt_given(opts, OPT_POINTS);
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     enum err_code code = read_format(opts, &export.lines, &err);
     if (code == ERR_OK) {

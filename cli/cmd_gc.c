@@ -44,7 +44,7 @@ static enum err_code
 check_permission(const struct where *where, const json_t *what, struct err *err)
 {
     AUTO_JSON json_t *args = json_object_with("run", json_text(what, "run"));
-    struct err why = { 0 };
+    struct err why = {};
     json_put_bool(args, "dry_run", true);
     return where_call(where, "remove", args, NULL, &why) == ERR_DENIED
                ? err_set(err, ERR_DENIED, "%s", why.msg)
@@ -91,11 +91,11 @@ static char *dependent_versions(const struct where *where, const json_t *what)
 {
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_JSON json_t *lineage = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (json_str(what, "run") == NULL
         || where_ask(where, "lineage", "run", json_text(what, "run"), &lineage, &err)
                != ERR_OK) {
-        return NULL; /* an experiment, or an older coordinator */
+        return NULL; /* an experiment */
     }
     const json_t *nodes = json_object_get(
         json_array_get(json_object_get(lineage, "subjects"), 0), "downstream");
@@ -150,7 +150,7 @@ static enum err_code remove_matrix(const struct where *where,
                 json_text(cell, "name"), id);
         }
     }
-    /* Other users than the home's owner, and earlier releases, remove cell by cell. */
+    /* Other users than the home's owner remove cell by cell. */
     bool is_removed = code == ERR_OK && remove_one(where, matrix, err) == ERR_OK;
     for (size_t i = 0; i < json_array_size(cells) && code == ERR_OK; i++) {
         const char *cell = json_text(json_array_get(cells, i), "id");
@@ -164,24 +164,24 @@ static enum err_code remove_matrix(const struct where *where,
     return code != ERR_OK || is_removed ? code : remove_one(where, matrix, err);
 }
 
-/* Where this is denied or unsupported, new data uses the space. */
+/* Where this is denied, new data uses the space. */
 static void reclaim_space(const struct where *where)
 {
     AUTO_JSON json_t *args = json_object();
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = where_call(where, "reclaim", args, NULL, &err);
-    if (code != ERR_OK && code != ERR_DENIED && code != ERR_UNSUPPORTED) {
+    if (code != ERR_OK && code != ERR_DENIED) {
         output_say("warning: the database could not shrink: %s; winnow gc tries again",
                    err.msg);
     }
 }
 
-/* `ids` are separated by commas. An older coordinator cannot tell. */
+/* `ids` are separated by commas. */
 static void say_freed(const struct where *where, const char *ids, struct strbuf *out)
 {
     AUTO_JSON json_t *args = json_pack("{sssi}", "runs", ids, "together", 1);
     AUTO_JSON json_t *sizes = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     char size[NUM_TEXT_SIZE];
     if (where_call(where, "sizes", args, &sizes, &err) != ERR_OK) {
         return;
@@ -211,7 +211,7 @@ static int cmd_rm(const struct opts *opts)
     AUTO_STRBUF struct strbuf ids = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     bool dry_run = opt_given(opts, OPT_DRY_RUN);
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     for (size_t i = 0; i < opts->args_len; i++) {
         AUTO_JSON json_t *found = NULL;
@@ -255,7 +255,7 @@ static enum err_code remove_deleted(const struct where *where,
     }
     for (size_t i = 0; i < json_array_size(found); i++) {
         const json_t *what = json_array_get(found, i);
-        struct err why = { 0 };
+        struct err why = {};
         AUTO_FREE char *versions = dependent_versions(where, what);
         if (dry_run || remove_one(where, what, &why) == ERR_OK) {
             say_removed(what, versions, dry_run, out);
@@ -320,7 +320,7 @@ static int cmd_gc(const struct opts *opts)
     AUTO_JSON json_t *answer = NULL;
     enum output_format format = OUTPUT_TABLE;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     bool dry_run = opt_given(opts, OPT_DRY_RUN);
     AUTO_JSON json_t *args = json_object();
     json_put_bool(args, "dry_run", dry_run);

@@ -2,6 +2,7 @@
 /* cmd_gpu_slots.c – divides this machine's GPUs among the processes of `minimize`. */
 #include "cli/io/io.h"
 
+#include <math.h>
 #include <stdio.h>
 
 #include "agent/machine/resources.h"
@@ -10,13 +11,15 @@
 static int cmd_gpu_slots(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    struct err err = { 0 };
-    uint64_t count = 0;
-    if (num_parse_u64(str_from(opts->args[0]), &count) != ERR_OK || count == 0) {
-        err_set(&err, ERR_USAGE, "expected a number of GPUs, not '%s'", opts->args[0]);
+    struct err err = {};
+    double gpus = 0;
+    if (num_parse_f64(str_from(opts->args[0]), &gpus) != ERR_OK || !(gpus > 0)
+        || gpus > UINT32_MAX) {
+        (void)err_set(&err, ERR_USAGE, "expected a number of GPUs, not '%s'",
+                      opts->args[0]);
         return output_fail(&err);
     }
-    resources_print_gpu_slots(count, &out);
+    resources_print_gpu_slots((size_t)ceil(gpus), gpus < 1, &out);
     return fwrite(strbuf_cstr(&out), 1, out.len, stdout) == out.len ? 0 : 1;
 }
 

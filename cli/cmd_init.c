@@ -74,7 +74,7 @@ static int init_from(const struct opts *raw)
     struct opts opts = { .args_len = 0 };
     struct where where;
     struct follow_up_config config = { .where = &where };
-    struct err err = { 0 };
+    struct err err = {};
     if (read_from_options(raw, &opts, &config.force, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -448,7 +448,7 @@ static void back_up(const struct init *init)
 {
     json_t *paths = json_object_get(init->input.writes, "replaced");
     AUTO_FREE char *dir = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (json_object_size(paths) == 0
         || (init->draft.shared_file == NULL && !init->draft.is_in_place)) {
         return;
@@ -501,7 +501,7 @@ static enum err_code make_draft(struct init *init, struct err *err)
 {
     struct infer_input *input = &init->input;
     input->outputs = json_object();
-    input->has_gpu = offer_count_gpus() > 0;
+    input->gpus = offer_count_gpus();
     input->is_reviewed = !init->yes && !init->runs && prompt_is_typed();
     input->may_ask = !init->yes && prompt_can_ask();
     if (!input->is_tried) {
@@ -554,7 +554,7 @@ static enum err_code init_command(char **words, struct err *err)
 
 static int cmd_init(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (init_has_from(opts->raw_argv)) {
         return init_from(opts);
     }

@@ -15,7 +15,7 @@
 static int exec_helper(const char *verb, const struct opts *opts)
 {
     AUTO_FREE char *path = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (helper_path(&path, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -28,7 +28,7 @@ static int exec_helper(const char *verb, const struct opts *opts)
         words[i + 2] = opts->raw_argv[i];
     }
     execv(path, words);
-    err_set_errno(&err, errno, "cannot execute '%s'", path);
+    (void)err_set_errno(&err, errno, "cannot execute '%s'", path);
     return output_fail(&err);
 }
 

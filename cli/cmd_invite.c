@@ -27,8 +27,7 @@ query_endpoint(const struct where *where, json_t **out, struct err *err)
     json_read_opt_bool(&r, "keys", &keys);
     if (json_text(*out, "listen")[0] == '\0') {
         return err_set(err, ERR_STATE,
-                       "this coordinator is an older version or has no TCP port: "
-                       "restart it with --invite");
+                       "this coordinator has no TCP port: restart it with --invite");
     }
     return keys ? ERR_OK
                 : err_set(err, ERR_STATE,
@@ -43,7 +42,7 @@ static int invite_remotely(const struct where *where,
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     json_put_optional(args, "user", invite->user);
     json_put_optional(args, "address", invite->address);
     json_put_i64(args, "for_ms", invite->for_ms);
@@ -62,7 +61,7 @@ static int cmd_invite(const struct opts *opts)
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_JSON json_t *response = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve_home(opts, &where);
     bool is_owner = access(where.home, W_OK) == 0;
     if (opts->values[OPT_CONNECT] != NULL || !is_owner) {

@@ -83,7 +83,7 @@ static int cmd_keygen(const struct opts *opts)
     const char *name = opts->args[0];
     const char *user = "";
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve_home(opts, &where);
     AUTO_FREE char *dir = fsx_path_join(where.home, "keys");
     AUTO_FREE char *file = mem_printf("%s/%s.key", dir, name);

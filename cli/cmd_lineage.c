@@ -79,7 +79,7 @@ find_any(struct look *look, const char *text, json_t **out, struct err *err)
     AUTO_MODEL struct model_ref model = { .model = NULL };
     AUTO_FREE char *name = mem_strndup(text, strcspn(text, "/@"));
     bool is_model = model_find(look, name, &model, err) == ERR_OK;
-    struct err first = { 0 };
+    struct err first = {};
     for (size_t i = is_model ? 0 : 1; i < ARRAY_LEN(kinds); i++) {
         if (kinds[i].find(look, text, out, err) == ERR_OK) {
             return ERR_OK;
@@ -115,7 +115,7 @@ static int cmd_lineage(const struct opts *opts)
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (list_open(opts, &format, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }

@@ -148,7 +148,7 @@ shown_begin(struct logs *logs, struct shown *shown, int64_t trial, int64_t attem
 }
 
 /* The pieces of a page of trials, by number: most logs are short, and need no question
- * of their own then. NULL: a coordinator of an earlier version does not know them. */
+ * of their own then. NULL: the query has failed. */
 static json_t *ask_pieces(struct logs *logs, size_t from, size_t len)
 {
     AUTO_JSON json_t *args = json_object();
@@ -357,7 +357,7 @@ static int cmd_logs(const struct opts *opts)
     struct strbuf none = STRBUF_INIT(0);
     struct logs logs = { .ref = opts->args[0] };
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     enum err_code code = read_options(&logs, opts, &err);
     if (code == ERR_OK) {

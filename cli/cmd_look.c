@@ -235,7 +235,7 @@ static void complete_sweep(struct look *look,
     }
     IGNORE_ERR(look_ask(look, "allocation", "sweep", json_text(sweep, "id"),
                         &allocation, NULL),
-               "an older coordinator has none");
+               "it is only an addition");
     if (format == OUTPUT_TABLE) {
         wait_reasons_add(NULL, where, sweep);
         json_put_optional(sweep, "allocation", json_str(allocation, "text"));
@@ -288,7 +288,7 @@ static int look(const struct opts *opts, struct question question, json_t *args)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
     AUTO_JSON json_t *owned = args;
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     question.args = owned;
     enum err_code code = output_format_get(opts, &format, &err);
     if (code == ERR_OK) {
@@ -331,7 +331,7 @@ static int show_descendants(const struct opts *opts)
     AUTO_JSON json_t *shown = NULL;
     AUTO_JSON json_t *runs = NULL;
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (list_open(opts, &format, &look, &err) != ERR_OK
         || look_ask(look, "show", "ref", arg_or_last(opts), &shown, &err) != ERR_OK) {
         return output_fail(&err);
@@ -433,7 +433,7 @@ static enum err_code read_trials(const struct sweep_listing *self,
     return code == ERR_OK ? pages_all(&pages, rows_out, err) : code;
 }
 
-/* That order is slower than the usual one, and an older coordinator refuses it. */
+/* That order is slower than the usual one. */
 static void list_running_first(struct pages *pages)
 {
     AUTO_JSON json_t *args = json_copy(pages->args);
@@ -451,7 +451,7 @@ static int print_trials(const struct sweep_listing *self, const char *sweep)
 {
     AUTO_PAGES struct pages pages = { .look = NULL };
     struct list list = self->list;
-    struct err err = { 0 };
+    struct err err = {};
     if (find_trials(self, sweep, &pages, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -475,7 +475,7 @@ static int cmd_trials(const struct opts *opts)
     AUTO_LOOK struct look *look = NULL;
     const char *state = opts->values[OPT_STATE];
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_PAGES struct pages checked = { .look = NULL }; /* before the home is needed */
     if ((state != NULL && check_state(state, &err) != ERR_OK)
         || pages_init(&checked, opts, NULL, &err) != ERR_OK
@@ -563,7 +563,7 @@ static int best_list(const struct opts *opts, json_t *args)
     AUTO_JSON json_t *trials = NULL;
     enum output_format format = OUTPUT_TABLE;
     uint32_t count = 0;
-    struct err err = { 0 };
+    struct err err = {};
     struct opt_reader r = { .opts = opts, .err = &err };
     opt_u32(&r, OPT_TOP, 1, &count);
     json_put_i64(args, "count", count);
@@ -631,7 +631,7 @@ static int best_found(const struct opts *opts, const json_t *args)
     AUTO_JSON json_t *best = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (list_open(opts, &format, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }

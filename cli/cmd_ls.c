@@ -166,21 +166,16 @@ static int cmd_ls(const struct opts *opts)
     AUTO_JSON json_t *args = json_pack("{si}", "matrices", 1);
     AUTO_JSON json_t *sweeps = NULL;
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (list_open(opts, &format, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    /* An older coordinator rejects the argument. */
-    enum err_code code = format == OUTPUT_TABLE
-                             ? look_query(look, "ls", args, &sweeps, &err)
-                             : ERR_USAGE;
-    if (code == ERR_USAGE) {
-        code = look_query(look, "ls", NULL, &sweeps, &err);
-    }
+    enum err_code code =
+        look_query(look, "ls", format == OUTPUT_TABLE ? args : nullptr, &sweeps, &err);
     if (code == ERR_OK && opt_given(opts, OPT_SIZE)) {
         code = add_sizes(look, sweeps, &err);
     } else if (code == ERR_OK && format == OUTPUT_TABLE && has_few_trials(sweeps)) {
-        IGNORE_ERR(add_sizes(look, sweeps, &err), "an older coordinator cannot tell");
+        IGNORE_ERR(add_sizes(look, sweeps, &err), "nobody asked for them");
     }
     if (code != ERR_OK) {
         return output_fail(&err);

@@ -79,7 +79,7 @@ static int print_latest(struct reading *self, enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_JSON json_t *rows = json_array();
-    struct err err = { 0 };
+    struct err err = {};
     for (; self->run < json_array_size(self->runs); self->run++) {
         if (read_run(self, rows, &err) != ERR_OK) {
             return output_fail(&err);
@@ -113,7 +113,7 @@ static int cmd_metrics(const struct opts *opts)
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *runs = NULL;
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (put_attempt(opts, args, &err) != ERR_OK
         || list_open(opts, &format, &look, &err) != ERR_OK
         || find_runs(look, opts->args[0], &runs, &err) != ERR_OK) {

@@ -57,7 +57,7 @@ static enum err_code download_all(const struct store *store,
     if (address == NULL) {
         return err_set(err, ERR_STATE, "nothing to undo: this home has no S3 bucket");
     }
-    struct err rejection = { 0 };
+    struct err rejection = {};
     enum err_code code =
         bucket_leave(home, store_home_id(store), &progress, &rejection, err);
     store_reader_close(undo.reader);
@@ -119,13 +119,13 @@ static int cmd_offload(const struct opts *opts)
 {
     struct where where;
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     bool undo = opt_given(opts, OPT_UNDO);
     where_resolve_home(opts, &where);
     if (undo && opts->args_len > 0) {
-        err_set(&err, ERR_USAGE,
-                "--undo takes no bucket: it downloads all files from the home's "
-                "current bucket");
+        (void)err_set(&err, ERR_USAGE,
+                      "--undo takes no bucket: it downloads all files from the home's "
+                      "current bucket");
         return output_fail(&err);
     }
     if (where_check_home(&where, &err) != ERR_OK) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_plan.c – `winnow plan`: prints the sweep as it would run, without running it.
  * Reads a home only for the sweep of the file's name, and those that it imports. */
+#include "cli/gpu_request.h"
 #include "cli/io/io.h"
 
 #include "base/json.h"
@@ -18,6 +19,7 @@
 #include "client/plan/plan.h"
 #include "client/plan/rungs.h"
 #include "client/project/inputs.h"
+#include "client/project/project.h"
 #include "client/project/sources.h"
 #include "client/project/spec_file.h"
 #include "client/start/decide.h"
@@ -279,7 +281,7 @@ static json_t *decide(const struct spec_file *file,
     AUTO_JSON json_t *sweep = NULL;
     AUTO_JSON json_t *earlier = NULL;
     AUTO_FREE char *text = mem_strdup(file->text);
-    struct err err = { 0 };
+    struct err err = {};
     if (where->connect != NULL
         || where_ask(where, "show", "ref", spec->name, &sweep, NULL) != ERR_OK
         || inputs_pin_text(&text, file->directory, where, &err) != ERR_OK) {
@@ -298,9 +300,16 @@ static json_t *decide(const struct spec_file *file,
     };
     enum file_decision decision = start_decide(where, &pinned, spec, sweep, &earlier);
     const char *keys = json_text(earlier, "differs");
-    AUTO_FREE char *line =
-        mem_printf("%s sweep %.8s%s%s", actions[decision], json_text(sweep, "id"),
-                   keys[0] != '\0' ? "; the file differs in " : "", keys);
+    AUTO_FREE char *files =
+        where->connect == nullptr && file_decision_keeps_results(decision)
+                && !start_is_held(sweep)
+            ? project_changed_since_results(where->home, json_text(sweep, "id"))
+            : nullptr;
+    decision = files != nullptr ? FILE_ASK : decision;
+    AUTO_FREE char *line = mem_printf(
+        "%s sweep %.8s%s%s%s%s", actions[decision], json_text(sweep, "id"),
+        keys[0] != '\0' ? "; the file differs in " : "", keys,
+        files != nullptr ? "; the project differs in " : "", text_or(files, ""));
     json_put_str(earlier, "decision", file_decision_name(decision));
     json_put_str(earlier, "text", line);
     return json_flag(earlier, "is_guess") ? NULL : json_incref(earlier);
@@ -381,7 +390,7 @@ static void print_matrix(const json_t *plan, struct strbuf *out)
 static void decide_cells(struct spec_file *file, struct where where, json_t *plan)
 {
     AUTO_MATRIX_START struct matrix_start start = { .cells = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     where.warn = NULL;
     if (where.connect != NULL
         || matrix_start_load(file, &where, WISH_NONE, &start, &err) != ERR_OK) {
@@ -469,8 +478,15 @@ static enum err_code plan(const struct opts *opts,
     AUTO_MATRIX struct sweep_matrix matrix = { .len = 0 };
     struct where where;
     where_resolve(opts, &where);
+    spec_file_isolate(&file, NULL);
+    if (!simulates(opts)) {
+        gpu_request_add(&file,
+                        (struct gpu_wish){ .home = where.home, .say = output_say });
+    }
     if ((simulates(opts) && matrix_file_use_first(&file, output_say, err) != ERR_OK)
-        || matrix_file_check(&file, true, output_say, &matrix, err) != ERR_OK) {
+        || matrix_file_check(&file, true, output_say, &matrix, err) != ERR_OK
+        || (matrix.len > 0
+            && matrix_file_pin(&file, &where, false, &matrix, err) != ERR_OK)) {
         return err->code;
     }
     if (matrix.len > 0) {
@@ -478,7 +494,8 @@ static enum err_code plan(const struct opts *opts,
     }
     if (sources_pin(&file, &where, false, err) != ERR_OK
         || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
-        || spec_file_warn(&file, spec, true, output_say, err) != ERR_OK) {
+        || spec_file_warn(&file, spec, true, output_say, err) != ERR_OK
+        || spec_file_check_params(&file, spec, err) != ERR_OK) {
         return err->code;
     }
     if (simulates(opts)) {
@@ -486,7 +503,6 @@ static enum err_code plan(const struct opts *opts,
     }
     spec_file_warn_of_checkpoint(&file, spec, 0, output_say);
     parallel_warn(spec, parallel_pool_slots(spec, NULL), output_say);
-    offer_warn_hidden_gpus(spec, spec->pools_len == 0 ? offer_count_gpus() : 0);
     matrix_suggest(spec, output_say);
     enum err_code code = spec_file_read_imports(&file, spec, &where, true, err);
     return code == ERR_OK ? plan_spec(&file, spec, &where, format, out, err) : code;
@@ -496,7 +512,7 @@ static int cmd_plan(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (opt_given(opts, OPT_TRY) && !simulates(opts)) {
         return cmd_try(opts);
     }

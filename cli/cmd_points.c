@@ -95,8 +95,8 @@ static enum err_code points_of_file(const struct where *where,
         code = point_of_row(&points, json_array_get(points.file.table.rows, i), &point,
                             err);
         if (code != ERR_OK) {
-            err_wrap(err, "%s: %s %zu", path, points.file.unit,
-                     points.file.table.lines.ptr[i]);
+            (void)err_wrap(err, "%s: %s %zu", path, points.file.unit,
+                           points.file.table.lines.ptr[i]);
             return code;
         }
         json_push(list, point);
@@ -171,7 +171,7 @@ static int cmd_enqueue(const struct opts *opts)
     AUTO_JSON json_t *points = NULL;
     AUTO_JSON json_t *answer = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     bool held = true;
     enum output_format format = OUTPUT_TABLE;
     struct ev_steer steer = { .verb = STEER_ENQUEUE,
@@ -332,7 +332,7 @@ static int import_points(const struct opts *opts)
     AUTO_JSON json_t *items = json_array();
     AUTO_JSON json_t *total = json_object();
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     enum output_format format = OUTPUT_TABLE;
     where_resolve(opts, &where);
     bool done = check_import_args(opts, &err) == ERR_OK

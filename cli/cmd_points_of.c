@@ -108,7 +108,7 @@ static int cmd_points_of(const struct opts *opts)
     AUTO_JSON json_t *request = NULL;
     const json_t *wanted = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     if (read_request(&request, &err) != ERR_OK) {
         return output_fail(&err);

@@ -70,7 +70,7 @@ static int cmd_project(const struct opts *opts)
 {
     enum output_format format = OUTPUT_TABLE;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     const char *dir = opts->values[OPT_TO];
     int status = 0;
     where_resolve(opts, &where);

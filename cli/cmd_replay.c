@@ -118,7 +118,7 @@ static enum err_code print_check(struct store_reader *reader,
     for (size_t i = 0; i < json_array_size(sweeps); i++) {
         const json_t *sweep = json_array_get(sweeps, i);
         AUTO_JSON json_t *rows = json_array();
-        struct replay_summary summary = { 0 };
+        struct replay_summary summary = {};
         if (replay_find_differences(reader, json_text(sweep, "id"), rows, &summary, err)
             != ERR_OK) {
             return err->code;
@@ -196,7 +196,7 @@ static int cmd_replay(const struct opts *opts)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(LOG_BYTES);
     enum output_format format = OUTPUT_TABLE;
     uint64_t differences = 0;
-    struct err err = { 0 };
+    struct err err = {};
     if (output_format_get(opts, &format, &err) != ERR_OK
         || replay(opts, format, &out, &differences, &err) != ERR_OK) {
         return output_fail(&err);

@@ -64,7 +64,7 @@ static struct node *link_nodes(const json_t *runs)
 {
     size_t len = json_array_size(runs);
     struct node *nodes = mem_alloc_array(len + 1, sizeof *nodes);
-    struct map_str by_id = { 0 };
+    struct map_str by_id = {};
     for (size_t i = 1; i <= len; i++) {
         nodes[i].run = json_array_get(runs, i - 1);
         const char *id = json_str(nodes[i].run, "run_id");
@@ -273,7 +273,7 @@ static int cmd_runs(const struct opts *opts)
     AUTO_RUN_TREE struct run_tree tree = { .look = NULL };
     enum output_format format = OUTPUT_TABLE;
     bool as_tree = opt_given(opts, OPT_TREE);
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code =
         as_tree ? read_tree(opts, &tree, &err) : read_search(opts, &pages, &err);
     if (code != ERR_OK || list_open(opts, &format, &look, &err) != ERR_OK) {

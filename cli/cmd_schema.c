@@ -7,9 +7,8 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
-static int cmd_schema(const struct opts *opts)
+static int cmd_schema(const struct opts *)
 {
-    UNUSED(opts);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_JSON json_t *schema = spec_schema(&sampler_registry_all, &pruner_registry_all);
     json_emit(schema, &out, true);

@@ -7,10 +7,10 @@
 
 static int cmd_script(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (opts->raw_argc == 0) {
-        err_set(&err, ERR_USAGE,
-                "usage: winnow script [NAME=VALUE...] [PYTHON] FILE [ARGS...]");
+        (void)err_set(&err, ERR_USAGE,
+                      "usage: winnow script [NAME=VALUE...] [PYTHON] FILE [ARGS...]");
     } else {
         IGNORE_ERR(script_exec(opts->raw_argv, &err), "it returns only errors");
     }

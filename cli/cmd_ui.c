@@ -116,10 +116,9 @@ static void on_tick(uv_timer_t *timer)
     }
 }
 
-static void on_end(void *ctx, enum end_level level)
+static void on_end(void *ctx, enum end_level)
 {
     const struct viewer *viewer = ctx;
-    UNUSED(level);
     uv_stop(viewer->timer.loop);
 }
 
@@ -152,7 +151,7 @@ static void add_wait_reasons(void *ctx, json_t *sweeps)
 
 static int cmd_ui(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct viewer viewer = { .config.listen = opts->values[OPT_HTTP],
                              .config.add_wait_reasons = add_wait_reasons,
                              .config.ctx = &viewer,
@@ -189,7 +188,7 @@ const struct verb cli_ui = {
             "Whoever has that token acts as you.\n\n"
             "PATH is a home, an mlruns or ray_results directory, or an SQLite database of\n"
             "MLflow or Optuna. Other tools' results are shown read-only, as they are when the\n"
-            "command starts, and without artifacts.\n",
+            "command starts. Their artifacts are shown if they are on this machine.\n",
     .example = "  winnow ui\n  winnow ui last\n  winnow ui mlruns/\n",
 };
 /* clang-format on */

@@ -21,7 +21,7 @@ static int cmd_version(const struct opts *opts)
     AUTO_FREE char *protocol =
         mem_printf("%u.%u", CODEC_VERSION_MAJOR, CODEC_VERSION_MINOR);
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     bool checks = opt_given(opts, OPT_CHECK);
     if (output_format_get(opts, &format, &err) != ERR_OK
         || (checks && lazy_load_all(&err) != ERR_OK)) {

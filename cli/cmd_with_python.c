@@ -10,9 +10,9 @@
 
 static int cmd_with_python(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (opts->raw_argc == 0) {
-        err_set(&err, ERR_USAGE, "usage: winnow with-python PYTHON [ARGS...]");
+        (void)err_set(&err, ERR_USAGE, "usage: winnow with-python PYTHON [ARGS...]");
     } else {
         IGNORE_ERR(python_code_exec(opts->raw_argv, &err), "it returns only errors");
     }

@@ -170,9 +170,6 @@ enum err_code command_workers_start_agent(struct command_workers *self,
         return err->code;
     }
     agent_status(self->workers.agent, &status);
-    if (config->request.file != NULL && spec != NULL && !config->once) {
-        offer_warn_hidden_gpus(spec, status.resources->gpus.len);
-    }
     if (spec != NULL && !config->once) {
         offer_warn_idle_nodes(spec, &status);
     }
@@ -209,7 +206,7 @@ int command_workers_cancel_jobs(const char *home, const char *holder)
                                              .workers.is_shared = true };
     struct command_workers self;
     struct progress progress;
-    struct err err = { 0 };
+    struct err err = {};
     progress_init(&progress, true);
     enum err_code code = command_workers_open(&self, &config, NULL, &progress, &err);
     if (code == ERR_OK) {

@@ -10,7 +10,6 @@
  * blanks, no shell), and reads it back. *path_out names the file, which stays until the
  * caller removes it; both are owned by the caller, and *path_out may be set on an error
  * too. ERR_IO when the editor failed. */
-MUST_USE
 enum err_code
 editor_run(const char *text, char **path_out, char **text_out, struct err *err);
 

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "cli/io/interrupted.h"
@@ -34,7 +35,7 @@ static bool text_is(const json_t *object, const char *key, const char *expected)
 static void add_time(int64_t ms, bool with_zone, struct strbuf *out)
 {
     char text[64];
-    struct tm parts = { 0 };
+    struct tm parts = {};
     time_t seconds = (time_t)(ms / MS_PER_S);
     if (localtime_r(&seconds, &parts) != NULL
         && strftime(text, sizeof text,
@@ -47,7 +48,7 @@ static void add_time(int64_t ms, bool with_zone, struct strbuf *out)
 static void add_span(int64_t ms, struct strbuf *out)
 {
     char text[NUM_TEXT_SIZE];
-    times_format_span(ms > 0 ? ms : 0, text);
+    times_format_span(MAX_OF(ms, 0), text);
     strbuf_adds(out, text);
 }
 
@@ -286,7 +287,8 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
     } else if (text_is(event, "kind", "PRIOR")) {
         strbuf_addf(out, "%lld results imported", json_int(event, "count"));
     } else if (text_is(event, "kind", "MODEL") || text_is(event, "kind", "STEPS")
-               || text_is(event, "kind", "POPULATION")) {
+               || text_is(event, "kind", "POPULATION")
+               || text_is(event, "kind", "PACKING")) {
         strbuf_adds(out, json_text(event, "cause"));
     } else if (text_is(event, "kind", "SWEEP_EDITED")) {
         strbuf_addf(out, "edited, revision %lld", json_int(event, "revision"));

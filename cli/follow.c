@@ -15,14 +15,6 @@
 /* Polling interval. */
 #define FOLLOW_NS (200 * NS_PER_MS)
 
-/* Coordinators of the first release send no `by_user`, only the cause. */
-static bool is_paused_by_user(const json_t *response)
-{
-    const json_t *by_user = json_object_get(response, "by_user");
-    return by_user != NULL ? json_is_true(by_user)
-                           : cause_json_is(response, CAUSE_USER_PAUSE);
-}
-
 /* Whether the sweep has finished or paused itself. A pause by a user is waited out. */
 static bool is_done(const json_t *response)
 {
@@ -34,7 +26,7 @@ static bool is_done(const json_t *response)
     if (json_int(trials, "running") > 0) {
         return false;
     }
-    return strcmp(state, "paused") != 0 || !is_paused_by_user(response);
+    return strcmp(state, "paused") != 0 || !json_flag(response, "by_user");
 }
 
 struct follow {
@@ -159,7 +151,7 @@ enum err_code follow_sweep_within(const struct where *where,
 int64_t follow_left_ms(const struct where *where, const char *id)
 {
     AUTO_JSON json_t *summary = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     return where_ask(where, "summary", "sweep", id, &summary, &err) == ERR_OK
                ? json_int(summary, "left_ms")
                : 0;

@@ -152,7 +152,7 @@ static bool is_unedited(const char *written, struct str now, uint32_t *trials)
     }
     IGNORE_ERR(yaml_parse(now.ptr, now.len, "", &root, NULL), "then it has no budget");
     const char *budget = node_text(node_get(node_get(root, "budget"), "trials"), "");
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (num_parse_u64(str_from(budget), &number) != ERR_OK || number > UINT32_MAX
         || spec_text_replace(&expected, "budget.trials", budget, &ignored) != ERR_OK) {
         return false;

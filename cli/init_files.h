@@ -27,8 +27,7 @@ void init_record_save(const char *path,
                       bool is_answered);
 /* Makes the input borrow the record's observations and answers. Fails if its file was
  * edited in more than its number of trials. */
-enum err_code init_record_apply(const json_t *record,
-                                struct infer_input *input,
-                                struct err *err) MUST_USE;
+enum err_code
+init_record_apply(const json_t *record, struct infer_input *input, struct err *err);
 
 #endif

@@ -249,7 +249,7 @@ static void show_cost(const struct review *review, const struct sweep_spec *spec
     uint64_t trials = cells * preview_count_trials(spec, points);
     uint64_t runs = trials * spec->repeats.most;
     uint64_t slots = offer_capacity_here(&spec->run.resources);
-    slots = spec->run.parallel > 0 ? min_u64(slots, spec->run.parallel) : slots;
+    slots = spec->run.parallel > 0 ? MIN_OF(slots, spec->run.parallel) : slots;
     int64_t each_ms = json_int(json_array_get(review->input.reports, 0), "ran_ms");
     int64_t total_ms = slots > 0 ? each_ms * (int64_t)((runs + slots - 1) / slots) : 0;
     int64_t limit_ms = spec->budget.time_ms;
@@ -583,7 +583,7 @@ init_review_ask(struct infer_input input, struct infer_result *draft, struct err
                                  "nothing is ticked, so no file was written");
         }
         bool accepts = finds("(?i)^(y|yes)?$", str_from(line));
-        struct err why = { 0 };
+        struct err why = {};
         struct review changed = review;
         changed.shows_all = false;
         is_changed = !accepts && apply(&changed, str_from(line), &why) == ERR_OK;

@@ -13,8 +13,7 @@ void init_review_show(struct infer_input input,
 
 /* Replaces the draft after each answer, until the user accepts it. At the end of the
  * input, its guesses stay marked. */
-enum err_code init_review_ask(struct infer_input input,
-                              struct infer_result *draft,
-                              struct err *err) MUST_USE;
+enum err_code
+init_review_ask(struct infer_input input, struct infer_result *draft, struct err *err);
 
 #endif

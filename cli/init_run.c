@@ -9,6 +9,7 @@
 #include "cli/init_files.h"
 #include "cli/io/io.h"
 #include "client/init/init.h"
+#include "client/project/project.h"
 #include "core/spec/spec_set.h"
 
 extern char **environ;
@@ -49,6 +50,24 @@ size_t init_run_take_option(struct init_run *run, char *const *words)
     return 0;
 }
 
+/* A new budget does not say whether results of other code should stay. */
+static bool has_changed_project(const struct init_run *run, const char *name)
+{
+    struct opts opts = {};
+    struct where where;
+    for (size_t i = 0; i < run->options.len; i++) {
+        const char *word = run->options.ptr[i];
+        if (text_has_head(word, "--home", '=')) {
+            opts.values[OPT_HOME] = word + strlen("--home=");
+        } else if (i > 0 && strcmp(run->options.ptr[i - 1], "--home") == 0) {
+            opts.values[OPT_HOME] = word;
+        }
+    }
+    where_resolve_home(&opts, &where);
+    AUTO_FREE char *files = project_changed_since_results(where.home, name);
+    return files != nullptr;
+}
+
 enum err_code init_run_set_trials(struct init_run *run,
                                   const char *file,
                                   uint32_t trials,
@@ -68,9 +87,9 @@ enum err_code init_run_set_trials(struct init_run *run,
         return ERR_OK;
     }
     /* The newest sweep of this name may be that of another file. */
-    AUTO_FREE char *namesake =
-        init_file_with_name(file, node_text(node_get(root, "name"), ""));
-    if (namesake == NULL
+    const char *name = node_text(node_get(root, "name"), "");
+    AUTO_FREE char *namesake = init_file_with_name(file, name);
+    if (namesake == NULL && !has_changed_project(run, name)
         && !text_is_one_of("--new", run->options.ptr, run->options.len)) {
         vec_push(&run->options, "--continue");
     }
@@ -84,7 +103,7 @@ enum err_code init_run_set_trials(struct init_run *run,
 enum err_code
 init_run_exec(const struct init_run *run, const char *file, struct err *err)
 {
-    AUTO_VEC VEC(char *) argv = { 0 };
+    AUTO_VEC VEC(char *) argv = {};
     AUTO_FREE char *self = NULL;
     if (fsx_real_path("/proc/self/exe", &self, err) != ERR_OK) {
         return err->code;

@@ -21,10 +21,10 @@ size_t init_run_take_option(struct init_run *run, char *const *words);
 enum err_code init_run_set_trials(struct init_run *run,
                                   const char *file,
                                   uint32_t trials,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 /* Replaces this process. Returns only errors. */
 enum err_code
-init_run_exec(const struct init_run *run, const char *file, struct err *err) MUST_USE;
+init_run_exec(const struct init_run *run, const char *file, struct err *err);
 
 #endif

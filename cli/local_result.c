@@ -7,8 +7,8 @@
 #include "cli/cli.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
+#include "cli/tables/final_table.h"
 #include "cli/tables/matrix_report.h"
-#include "cli/tables/table_text.h"
 #include "client/connection/where.h"
 #include "client/init/init.h"
 #include "client/launch/launch.h"
@@ -163,7 +163,7 @@ static void add_allocation(const struct final_report *report, struct strbuf *out
     AUTO_JSON json_t *allocation = NULL;
     IGNORE_ERR(look_ask(report->look, "allocation", "sweep",
                         json_text(report->sweep, "id"), &allocation, NULL),
-               "an older coordinator has none");
+               "the result is complete without it");
     if (json_str(allocation, "text") != NULL) {
         strbuf_addf(out, "allocation: %s\n", json_text(allocation, "text"));
     }
@@ -172,19 +172,13 @@ static void add_allocation(const struct final_report *report, struct strbuf *out
     }
 }
 
-static void
-adapt_notes(const struct where *where, const json_t *findings, const json_t *printed)
+static void drop_printed_notes(const json_t *findings, const json_t *printed)
 {
     json_t *notes = json_object_get(findings, "notes");
     for (size_t i = json_array_size(notes); i-- > 0;) {
         json_t *note = json_array_get(notes, i);
         if (json_flag(printed, json_text(note, "kind"))) {
             IGNORE_ERR(json_array_remove(notes, i), "it is there");
-        } else if (strcmp(json_text(note, "kind"), WARNING_REUSABLE) == 0) {
-            AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
-            strbuf_adds(&text, json_text(note, "text"));
-            where_add_options(where, &text);
-            json_put_str(note, "text", strbuf_cstr(&text));
         }
     }
 }
@@ -232,7 +226,7 @@ int local_run_result_without(const struct where *where,
     AUTO_JSON json_t *findings = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_STRBUF struct strbuf next = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     const char *state = NULL;
     bool found = false;
     if (look_open(where, &look, &err) != ERR_OK
@@ -253,10 +247,10 @@ int local_run_result_without(const struct where *where,
     if (!progress_shares_terminal()) { /* a script would wait for these, and drop them
                                         */
         IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
-                   "an older coordinator has none");
+                   "the result is complete without it");
         importance = final_report_importance(look, sweep);
         result_notes_add(look, sweep, findings);
-        adapt_notes(where, findings, printed);
+        drop_printed_notes(findings, printed);
     }
     struct final_report ending = { .look = look,
                                    .where = where,

@@ -8,13 +8,14 @@
 #include "base/json_reader.h"
 #include "base/sys/anchor.h"
 #include "base/sys/clock.h"
+#include "base/sys/fsx.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
 #include "cli/tables/tables.h"
 #include "client/connection/where.h"
 #include "client/plan/preload_advice.h"
-#include "client/project/keep_project.h"
 #include "client/project/project.h"
+#include "client/project/project_send.h"
 #include "client/project/shell_environment.h"
 #include "client/reports/live_warnings.h"
 #include "coordinator/requests/requests.h"
@@ -23,6 +24,10 @@
 #include "core/work_files.h"
 #include "store/s3/s3.h"
 
+/* A larger project that is used in place is not stored: nobody asked for a copy. */
+#define KEEP_BYTES_MAX ((uint64_t)32 * 1024 * 1024)
+#define KEEP_FILES_MAX 2000
+
 struct local {
     const struct local_run_config *config;
     struct command_workers command;
@@ -30,10 +35,7 @@ struct local {
     struct live_warnings warnings;
     json_t *selected; /* see matrix_start_submit */
     char *sweep_id;
-    struct keep_project keep; /* packs a project that is used where it lies … */
-    bool is_keep_due;         /* … once the first trial has been started */
-    json_t *kept;             /* the request with the result, until it has succeeded */
-    bool has_status;
+    json_t *kept; /* the request that registers the package, until it has succeeded */
     bool did_run; /* the sweep had work to do */
     bool warned_of_changes;
     bool is_handed_over;
@@ -66,28 +68,23 @@ static void send_kept(struct local *local)
     }
 }
 
-static void on_project_kept(void *ctx, const struct sent_project *sent)
+/* Before the first trial, because later ones fall back on it after an edit. */
+static void keep_project(struct local *local)
 {
-    struct local *local = ctx;
-    if (sent->problem != NULL) {
-        progress_clear(&local->progress);
-        output_say("%s", sent->problem);
+    const struct start_request *request = &local->config->request;
+    const struct package_limits limits = { .bytes_max = KEEP_BYTES_MAX,
+                                           .files_max = KEEP_FILES_MAX };
+    AUTO_FREE char *blobs = fsx_path_join(local->config->home, BLOB_FOLDER);
+    AUTO_SENT_PROJECT struct sent_project sent = {};
+    project_pack_if_possible(request->file, request->spec, blobs, &limits, &sent);
+    if (sent.problem != NULL) {
+        output_say("%s", sent.problem);
     }
     local->kept = json_object_with("do", "project");
     json_put_str(local->kept, "sweep", local->sweep_id);
     json_put_str(local->kept, "cause", "packed where it runs");
-    origin_write(&sent->origin, local->kept);
+    origin_write(&sent.origin, local->kept);
     send_kept(local);
-}
-
-static void keep_if_due(struct local *local)
-{
-    if (local->is_keep_due) {
-        local->is_keep_due = false;
-        keep_project_start(&local->keep, &local->command.workers.loop,
-                           local->config->request.file, local->config->request.spec,
-                           local->config->home);
-    }
 }
 
 static bool runs_snapshot(const struct local *local)
@@ -115,7 +112,9 @@ static bool warn_of_changes(struct local *local, bool has_ended, bool has_result
     if (warning != NULL) {
         local->warned_of_changes = true;
     }
-    bool is_news = use == PROJECT_SNAPSHOT || !local->config->offered_retry;
+    bool is_news = use == PROJECT_SNAPSHOT
+                   || !(local->config->offered_retry
+                        || (local->config->takes_changes && !has_ended));
     if (warning != NULL && is_news && (has_results || use != PROJECT_IN_PLACE)) {
         output_say("%s", warning);
     }
@@ -147,9 +146,7 @@ static void print_warnings(struct local *local, json_t *owned_texts)
                     && local->config->request.sweep != NULL))) {
             continue; /* `confirm` or `reproduce` prints it with its result */
         }
-        if (strcmp(kind, WARNING_REUSABLE) == 0) {
-            where_add_options(&(struct where){ .home = local->config->home }, &options);
-        } else if (strcmp(kind, WARNING_CODE_CHANGE) == 0) {
+        if (strcmp(kind, WARNING_CODE_CHANGE) == 0) {
             if (local->warned_of_changes || runs_snapshot(local)) {
                 continue; /* the change was announced when the command began */
             }
@@ -205,10 +202,6 @@ static void on_status(void *ctx)
     struct local *local = container_of(ctx, struct local, command);
     struct local_workers *workers = &local->command.workers;
     const struct start_hooks *hooks = &local->config->hooks;
-    if (local->has_status) {
-        keep_if_due(local);
-    }
-    local->has_status = true;
     send_kept(local);
     if (workers->failure.code != ERR_OK && local->did_run) {
         local->did_run = false;
@@ -343,12 +336,15 @@ static enum err_code begin(struct local *local, struct err *err)
     }
     local->selected = json_incref(json_object_get(sweep, "selected"));
     struct attachment_state state = attachment_state(workers->attachment);
-    local->is_keep_due = (strcmp(json_text(sweep, "status"), "created") == 0
-                          || json_flag(sweep, "added"))
-                         && config->request.origin == NULL && !state.is_older;
+    bool is_unpacked = (strcmp(json_text(sweep, "status"), "created") == 0
+                        || json_flag(sweep, "added"))
+                       && config->request.origin == NULL;
     bool has_work = announce(
         local, sweep,
         state.is_remote ? state.http : text_or(state.http, json_str(sweep, "http")));
+    if (is_unpacked) {
+        keep_project(local);
+    }
     report_to_driver(local);
     if (has_work || config->workers.attachment.is_detached) {
         local_sweep_adopt_others(config, workers, sweep);
@@ -439,7 +435,7 @@ static int print_result(struct local *local, int status)
 static int run(struct local *local)
 {
     struct local_workers *workers = &local->command.workers;
-    struct err err = { 0 };
+    struct err err = {};
     if (command_workers_open(&local->command, local->config, on_status,
                              &local->progress, &err)
             != ERR_OK
@@ -452,7 +448,6 @@ static int run(struct local *local)
         live_warnings_skip(&local->warnings, "config");
     }
     local_workers_run(workers);
-    keep_if_due(local); /* all was over before the first status */
     uv_run(&workers->loop, UV_RUN_DEFAULT);
     tag_edit_during_run(local);
     progress_clear(&local->progress);
@@ -463,8 +458,7 @@ static int run(struct local *local)
 
 int local_run(const struct local_run_config *config)
 {
-    struct local local = { .config = config, .keep.done = on_project_kept };
-    local.keep.ctx = &local;
+    struct local local = { .config = config };
     progress_init(&local.progress,
                   config->quiet && !(config->once && isatty(STDERR_FILENO)));
     int status = run(&local);

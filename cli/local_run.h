@@ -28,6 +28,7 @@ struct local_run_config {
     bool quiet;
     bool once;              /* it is only looked at: an interrupt ends it at once */
     bool offered_retry;     /* so the user knows that the code has changed */
+    bool takes_changes;     /* the user chose to continue with changed code or data */
     const char *place_note; /* printed once it has work to do; may be NULL */
     progress_describe_fn *describe_progress; /* may be NULL */
     /* Gets the sweep's id (mem_free) and nothing is printed of how it ended; NULL: it
@@ -50,7 +51,7 @@ struct command_workers;
 enum err_code local_sweep_open(const struct local_run_config *config,
                                struct command_workers *command,
                                json_t **out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* Adopts the interrupted sweeps that the command also runs, and warns of them. */
 void local_sweep_adopt_others(const struct local_run_config *config,
                               struct local_workers *workers,
@@ -75,12 +76,12 @@ enum err_code command_workers_open(struct command_workers *self,
                                    const struct local_run_config *config,
                                    void (*on_status)(void *self),
                                    struct progress *progress,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 /* Checks the sweep against this machine, and calls local_workers_start_agent. */
 enum err_code command_workers_start_agent(struct command_workers *self,
                                           const char *sweep_id,
                                           bool adopts,
-                                          struct err *err) MUST_USE;
+                                          struct err *err);
 /* Returns whether the home is free now, and no coordinator is expected to want it. */
 bool command_workers_close(struct command_workers *self);
 

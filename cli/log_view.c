@@ -12,6 +12,7 @@
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/pattern.h"
 #include "base/printable.h"
 #include "base/str.h"
@@ -201,7 +202,7 @@ bool log_view_take(struct log_view *view,
                    const json_t *piece,
                    struct log_filter *filter)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (!json_is_object(piece) || json_int(piece, "attempt") != view->attempt
         || take_piece(view, piece, &err) != ERR_OK) {
         return false;
@@ -231,7 +232,7 @@ seek_tail(struct log_view *view, struct look *look, uint32_t tail, struct err *e
         while (code == ERR_OK && view->offset < to) {
             strbuf_reset(&view->text);
             code = next_piece(view, look, err);
-            from = view->at < from ? view->at : from; /* of what was cut out */
+            from = MIN_OF(view->at, from); /* of what was cut out */
             for (size_t i = 0; i < view->text.len; i++) {
                 lines += view->text.ptr[i] == '\n';
             }

@@ -59,7 +59,7 @@ enum err_code log_view_read(struct log_view *view,
                             struct look *look,
                             struct log_filter *filter,
                             bool *moved_out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* All of it was shown, and it has ended. */
 bool log_view_is_over(const struct log_view *view);
 

@@ -134,7 +134,7 @@ static bool asks_help(const struct verb *verb, int argc, char **argv)
 static int verb_run(const struct verb *verb, int argc, char **argv)
 {
     struct opts opts = { .raw_argc = argc - 1, .raw_argv = argv + 1 };
-    struct err err = { 0 };
+    struct err err = {};
     if (asks_help(verb, argc, argv)) {
         return verb_help(verb, NULL);
     }

@@ -116,7 +116,7 @@ void offer_say_shortage(const struct offer *offer,
     size_t gpus = status->resources->gpus.len;
     size_t by_gpus =
         each->gpus > 0 ? gpu_trials_on(gpus, each->gpus, each->gpu_share) : 0;
-    size_t wanted = offer->slots > by_gpus ? offer->slots : by_gpus;
+    size_t wanted = MAX_OF(offer->slots, by_gpus);
     if (offer->slots > 0 && by_gpus > 0 && by_gpus < wanted) {
         wanted = by_gpus;
     }
@@ -140,16 +140,6 @@ size_t offer_count_gpus(void)
     return found.gpus.len;
 }
 
-void offer_warn_hidden_gpus(const struct sweep_spec *spec, size_t gpus)
-{
-    if (gpus > 0 && !spec->run.names_gpus && spec->command != NULL) {
-        output_say(
-            "trials will not see this machine's GPU%s: set run.resources.gpus to 1 in "
-            "the sweep file to use one, or to 0 to silence this",
-            gpus == 1 ? "" : "s");
-    }
-}
-
 void offer_warn_idle_nodes(const struct sweep_spec *spec,
                            const struct agent_status *status)
 {
@@ -167,14 +157,14 @@ uint64_t offer_capacity(const struct agent_status *status, const struct resource
     const struct resources_found *has = status->resources;
     uint64_t trials = need->nodes > 1 ? 1 : status->slots;
     if (need->cpus > 0) {
-        trials = min_u64(trials, has->cpus / need->cpus);
+        trials = MIN_OF(trials, has->cpus / need->cpus);
     }
     if (need->gpus > 0) {
         trials =
-            min_u64(trials, gpu_trials_on(has->gpus.len, need->gpus, need->gpu_share));
+            MIN_OF(trials, gpu_trials_on(has->gpus.len, need->gpus, need->gpu_share));
     }
     if (need->memory_bytes > 0 && has->memory_bytes > 0) {
-        trials = min_u64(trials, has->memory_bytes / need->memory_bytes);
+        trials = MIN_OF(trials, has->memory_bytes / need->memory_bytes);
     }
     return trials;
 }

@@ -20,8 +20,7 @@ void offer_warn_unused(const struct opts *opts, enum opt_id web);
 /* Warns of options that have no effect with, or without, a pool. */
 void offer_warn_of_pool(const struct opts *opts, bool has_pool);
 
-enum err_code
-offer_read(const struct opts *opts, struct offer *out, struct err *err) MUST_USE;
+enum err_code offer_read(const struct opts *opts, struct offer *out, struct err *err);
 
 struct agent_status;
 
@@ -32,9 +31,6 @@ void offer_say_shortage(const struct offer *offer,
                         const struct resources *need);
 
 size_t offer_count_gpus(void); /* of this machine */
-/* Warns if the sweep's trials will not see the `gpus` that are there, and its file does
- * not say that they should not. */
-void offer_warn_hidden_gpus(const struct sweep_spec *spec, size_t gpus);
 /* Warns if the agent has several nodes of a Slurm job, and the trials use only one. */
 void offer_warn_idle_nodes(const struct sweep_spec *spec,
                            const struct agent_status *status);
@@ -47,7 +43,6 @@ uint64_t offer_capacity_here(const struct resources *need);
 
 struct sweep_spec;
 /* Fails if this process lacks one of the sweep's secrets. `spec` may be NULL. */
-enum err_code offer_check_secrets(const struct sweep_spec *spec,
-                                  struct err *err) MUST_USE;
+enum err_code offer_check_secrets(const struct sweep_spec *spec, struct err *err);
 
 #endif

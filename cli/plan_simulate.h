@@ -16,6 +16,6 @@ enum err_code plan_simulate(const struct opts *opts,
                             const struct sweep_spec *spec,
                             enum output_format format,
                             struct strbuf *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

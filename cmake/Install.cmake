@@ -26,7 +26,7 @@ install(DIRECTORY "${winnow_man}/" DESTINATION "${CMAKE_INSTALL_MANDIR}/man1"
 # Examples are to be copied, so they come as they are.
 install(DIRECTORY examples/ DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples")
 install(DIRECTORY docs DESTINATION "${CMAKE_INSTALL_DOCDIR}")
-install(FILES README.md DESTINATION "${CMAKE_INSTALL_DOCDIR}")
+install(FILES README.md CHANGELOG.md DESTINATION "${CMAKE_INSTALL_DOCDIR}")
 
 install(FILES packaging/completion/winnow.bash
   DESTINATION "${CMAKE_INSTALL_DATADIR}/bash-completion/completions" RENAME winnow)

@@ -15,7 +15,7 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION science)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 # dpkg-shlibdeps does not see the libraries that are loaded on first use.
-file(STRINGS "${PROJECT_SOURCE_DIR}/base/sys/lazy.def" lazy_packages REGEX "^X")
+file(STRINGS "${PROJECT_SOURCE_DIR}/base/sys/lazy.def" lazy_packages REGEX "^X.* true,")
 list(TRANSFORM lazy_packages REPLACE ".*\"(.*)\"[)]$" "\\1")
 list(JOIN lazy_packages ", " CPACK_DEBIAN_PACKAGE_DEPENDS)
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "git, libcurl4")

@@ -12,6 +12,7 @@
 #include "base/base.h"
 #include "base/json_reader.h"
 #include "base/list.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 #include "base/sys/shell_state.h"
 #include "base/sys/subprocess.h"
@@ -68,13 +69,13 @@ struct batch_system *batch_system_create(const struct batch_system_config *confi
 /* The last non-empty line, which usually has the error. */
 static char *last_line(struct str text)
 {
-    struct str line = { 0 };
+    struct str line = {};
     struct str last = STR_LIT("");
     while (str_split_next(&text, '\n', &line)) {
         line = str_trim(line);
         last = line.len > 0 ? line : last;
     }
-    last.len = last.len < CAUSE_BYTES_MAX / 2 ? last.len : CAUSE_BYTES_MAX / 2;
+    last.len = MIN_OF(last.len, CAUSE_BYTES_MAX / 2);
     return mem_strndup(last.ptr, last.len);
 }
 
@@ -216,8 +217,8 @@ static unsigned features_of(const struct run *run, const char *directory)
 static void spawn(struct run *run, const struct pool_setting *setting)
 {
     AUTO_FREE const char **shell = shell_state_words(setting->shell);
-    words args = { 0 };
-    words env = { 0 };
+    words args = {};
+    words env = {};
     vec_push(&args, mem_strdup(run->program));
     for (size_t i = 0; i < run->call->words.len; i++) {
         vec_push(&args, mem_strdup(run->call->words.ptr[i]));

@@ -214,7 +214,7 @@ static void run_read_chunk(struct collector *collector)
     ssize_t n = pread(fileno(collector->file), chunk.data, CHUNK_BYTES,
                       (off_t)collector->offset);
     if (n <= 0) {
-        err_set_errno(&collector->err, n < 0 ? errno : EIO, "cannot read it");
+        (void)err_set_errno(&collector->err, n < 0 ? errno : EIO, "cannot read it");
     }
     chunk.len = n > 0 ? (size_t)n : 0;
     vec_push(&collector->frames, chunk);
@@ -227,7 +227,7 @@ static void run_dispose(struct collector *collector)
     file_close(collector);
     while (collector->checkpoints.len > 0) {
         AUTO_FREE char *dir = vec_pop(&collector->checkpoints);
-        AUTO_FREE char *steps = mem_printf("%s.steps", dir); /* agent/checkpoint.c */
+        AUTO_FREE char *steps = mem_printf("%s.steps", dir); /* see checkpoint.h */
         AUTO_FREE char *times = mem_printf("%s.times", dir);
         AUTO_FREE char *files = mem_printf("%s" TRIAL_FILES_SUFFIX, dir);
         IGNORE_ERR(fsx_remove_tree(dir, NULL), "it only takes space");
@@ -253,9 +253,8 @@ static void on_job(uv_work_t *job)
     collector->run(collector);
 }
 
-static void on_job_done(uv_work_t *job, int status)
+static void on_job_done(uv_work_t *job, int)
 {
-    UNUSED(status);
     struct collector *collector = container_of(job, struct collector, job);
     struct coordinator *c = collector->c;
     c->works--;
@@ -382,13 +381,13 @@ static void on_engine_response(struct collector *collector,
     if (msg->type == MSG_DROP
         && wire_read_drop(msg->env->drop, &drop, NULL) == ERR_OK) {
         AUTO_FREE char *in_home = fsx_path_join(collector->c->home, "checkpoints");
-        vec_push(&collector->checkpoints, /* as agent/checkpoint.h names it */
+        vec_push(&collector->checkpoints, /* as the agent's checkpoint.h names it */
                  mem_printf("%s/%s/%u", text_or(drop.path, in_home), drop.sweep_id.hex,
                             drop.trials[0]));
     }
     if (msg->type == MSG_ACK && wire_read_ack(msg->env->ack, &ack, NULL) == ERR_OK
         && ack.resend && collector->err.code == ERR_OK) {
-        err_set(&collector->err, ERR_AGAIN, "an earlier bundle is missing");
+        (void)err_set(&collector->err, ERR_AGAIN, "an earlier bundle is missing");
     }
     if (--collector->responses_due == 0) {
         bundle_continue(collector);
@@ -429,10 +428,7 @@ static bool is_unwanted_again(struct collector *collector)
     return false;
 }
 
-static void run_nothing(struct collector *collector)
-{
-    UNUSED(collector);
-}
+static void run_nothing(struct collector *) {}
 
 static void on_blob_have(struct collector *collector, const struct msg_blob_have *have)
 {
@@ -447,18 +443,17 @@ static void on_blob_have(struct collector *collector, const struct msg_blob_have
         return;
     }
     if (have->refused == ERR_CORRUPT) {
-        err_set(&collector->err, ERR_CORRUPT, "it does not match its hash");
+        (void)err_set(&collector->err, ERR_CORRUPT, "it does not match its hash");
     } else if (have->refused != ERR_OK
                && (have->refused != ERR_NOTFOUND || !is_unwanted_again(collector))) {
-        err_set(&collector->err, ERR_AGAIN, "it cannot be stored at the moment");
+        (void)err_set(&collector->err, ERR_AGAIN, "it cannot be stored at the moment");
     }
     job_start(collector, run_nothing, entry_end); /* not from inside the uploads */
 }
 
 static enum err_code
-on_response(struct transport *t, uint64_t peer, uint8_t *data, size_t len)
+on_response(struct transport *t, uint64_t, uint8_t *data, size_t len)
 {
-    UNUSED(peer);
     struct collector *collector = container_of(t, struct collector, transport);
     struct codec_message msg;
     struct msg_blob_have have;
@@ -484,7 +479,7 @@ static void upload_take_over(struct collector *collector)
 
 static void entry_begin(struct collector *collector)
 {
-    collector->err = (struct err){ 0 };
+    collector->err = (struct err){};
     collector->at_end = false;
     collector->has_entry = collector->at < collector->entries.len;
     if (!collector->has_entry) {
@@ -527,7 +522,7 @@ static void on_timer(uv_timer_t *timer)
         return;
     }
     if (collector->uploading && !mono_before(clock_mono(), collector->upload_until)) {
-        err_set(&collector->err, ERR_AGAIN, "the upload timed out");
+        (void)err_set(&collector->err, ERR_AGAIN, "the upload timed out");
         entry_end(collector);
     } else if (collector->uploading) {
         upload_take_over(collector);
@@ -563,7 +558,7 @@ shared_dirs(const struct coordinator *c, const char *dir, struct strbuf *lines)
 {
     AUTO_FREE char *path = fsx_path_join(c->home, SHARED_NAME);
     AUTO_STRBUF struct strbuf before = STRBUF_INIT(lines->max);
-    struct err err = { 0 };
+    struct err err = {};
     IGNORE_ERR(fsx_read_file(path, &before, NULL), "most homes have none");
     unsigned len = 0;
     if (dir != NULL) {

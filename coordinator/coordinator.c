@@ -339,7 +339,7 @@ static void on_failed(void *ctx, const struct err *cause)
     struct coordinator *c = ctx;
     struct err err = *cause;
     char quoted[ERR_MSG_SIZE * 2];
-    owner_explain(c->home, HOME_NAMES, err.code, &err);
+    (void)owner_explain(c->home, HOME_NAMES, err.code, &err);
     COORDINATOR_LOG(c, LOG_LEVEL_ERROR, "store_failed", "reason=%s",
                     log_quote(str_from(err.msg), quoted, sizeof quoted));
     c->failed = true;
@@ -543,11 +543,9 @@ static bool is_flushed(const struct coordinator *c)
 /* Moves closing on as far as it goes now. */
 static void close_step(struct coordinator *c)
 {
-    for (size_t i = 0; i < c->pages.len && c->phase == PHASE_FLUSH; i++) {
-        c->http_ops->stop(c->pages.ptr[i]); /* what it has asked for is still written */
-    }
-    if (c->phase == PHASE_FLUSH && collector_finish(c->collector) && is_flushed(c)
-        && !holds_await_clients(c) && registry_webhooks_finish(c->webhooks)) {
+    if (c->phase == PHASE_FLUSH && coordinator_stop_pages(c)
+        && collector_finish(c->collector) && is_flushed(c) && !holds_await_clients(c)
+        && registry_webhooks_finish(c->webhooks)) {
         c->phase = PHASE_WORKERS;
         effects_drop_pending(c);
         queries_cancel(&c->queries);

@@ -94,7 +94,7 @@ struct coordinator_config {
  *   as bucket_choose of store/s3/home.c, with `artifacts` */
 enum err_code coordinator_create(const struct coordinator_config *config,
                                  struct coordinator **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* The server end for an agent in the same process and loop, as `run` and tests have it:
  * give it to transport_loop_connect. Made with the first call, borrowed, closed with
@@ -135,7 +135,7 @@ void coordinator_steer(struct coordinator *c,
 enum err_code coordinator_find_sweep(const struct coordinator *c,
                                      const char *ref,
                                      uint32_t *sweep_out,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 void coordinator_summary(const struct coordinator *c,
                          uint32_t sweep,
                          struct sweep_summary *summary_out);
@@ -162,7 +162,7 @@ void coordinator_close(struct coordinator *c,
 enum err_code coordinator_offline_steer(const char *home,
                                         const struct ev_steer *steer,
                                         char **json_out,
-                                        struct err *err) MUST_USE;
+                                        struct err *err);
 
 /* The definition of the home's pools_first_shared; owned, or NULL. It only reads, but
  * replays the home's events. */
@@ -175,6 +175,6 @@ enum err_code coordinator_offline(const char *home,
                                   const char *verb,
                                   const json_t *args,
                                   json_t **out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 #endif

@@ -200,14 +200,16 @@ void coordinator_step(struct coordinator *c, const struct event *event);
 /* Listens at config->http; the caller starts that page. */
 enum err_code coordinator_open_page(struct coordinator *c,
                                     const struct coordinator_config *config,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
+/* Stops serving HTTP. False while open web pages load the final state. */
+bool coordinator_stop_pages(struct coordinator *c);
 /* Serves the web page at this address too. NULL: anywhere, if it is not served yet.
  * *address_out is borrowed, and NULL if there is no page. */
 enum err_code coordinator_add_page(struct coordinator *c,
                                    const char *address,
                                    uint64_t quota_bytes,
                                    const char **address_out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* ---- holds.c ---- */
 
@@ -252,7 +254,7 @@ void effects_drop_pending(struct coordinator *c);
  * deleted experiment. */
 enum err_code requests_submit_check(const struct coordinator *c,
                                     const struct ev_submit *submit,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* Notes who waits for the engine's reply and gives its token. */
 uint64_t requests_token(struct coordinator *c, const struct pending *pending);

@@ -45,19 +45,6 @@ static void welcomed(const struct coordinator *c,
     peer_auth_warn_of_agent(c, session);
 }
 
-static void warn_of_old_agent(const struct coordinator *c,
-                              const struct session *session,
-                              const struct msg_sweep *sweep)
-{
-    if (sweep->experiment != NULL && !session->sets_experiment) {
-        COORDINATOR_LOG(
-            c, LOG_LEVEL_WARN, "agent_outdated",
-            "agent=%s sweep=%s reason=\"MLflow clients in its trials use the "
-            "experiment Default unless they call set_experiment; upgrade the agent\"",
-            session->agent_id != NULL ? session->agent_id : "-", sweep->name);
-    }
-}
-
 static void note_state(const struct coordinator *c,
                        struct session *session,
                        const struct message *message)
@@ -76,8 +63,6 @@ static void note_state(const struct coordinator *c,
         session->ready = false;
         break;
     case TO_AGENT_SWEEP:
-        warn_of_old_agent(c, session, &message->as.sweep);
-        break;
     case TO_AGENT_ASSIGN:
     case TO_AGENT_STOP:
     case TO_AGENT_ACK:
@@ -102,7 +87,7 @@ static void fx_send(struct coordinator *c, const struct effect *effect)
     }
     uint8_t *data = NULL;
     size_t len = 0;
-    struct err err = { 0 };
+    struct err err = {};
     if (wire_pack(&c->wire, &effect->as.message, &data, &len, &err) != ERR_OK) {
         COORDINATOR_LOG(c, LOG_LEVEL_ERROR, "message_not_sent", "reason=\"%s\"",
                         err.msg);

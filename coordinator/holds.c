@@ -169,8 +169,8 @@ void holds_end(struct coordinator *c, uint64_t peer)
 void holds_fail(struct coordinator *c, const struct err *err)
 {
     if (c->holds.is_on_demand && err->code != ERR_LOCKED) {
-        err_set(&c->holds.farewell, ERR_IO, "%s; run the same command again to resume",
-                err->msg);
+        (void)err_set(&c->holds.farewell, ERR_IO,
+                      "%s; run the same command again to resume", err->msg);
     }
 }
 
@@ -421,7 +421,7 @@ void holds_open(struct coordinator *c,
     hold_set_strings(&holds->own, strings);
     holds->marks = marks;
     holds->idle_at = mono_add_ms(clock_mono(), FIRST_HOLD_MS);
-    err_set(&holds->farewell, ERR_CLOSED, "the coordinator is shutting down");
+    (void)err_set(&holds->farewell, ERR_CLOSED, "the coordinator is shutting down");
     if (!holds->is_on_demand) {
         reserve_claimed_sweeps(c);
     }

@@ -48,6 +48,9 @@ struct http_ops {
     void (*committed)(struct http_thread *http);
     /* Users, tokens or grants have changed. */
     void (*policy_changed)(struct http_thread *http);
+    /* Announces the exit to open web pages. False while they load the final state,
+     * which has a timeout. */
+    bool (*release_pages)(struct http_thread *http);
     /* Answers nothing more; returns when its thread has ended. Harmless twice. */
     void (*stop)(struct http_thread *http);
     /* After `stop`: closes what it has on the coordinator's loop; the callback comes

@@ -82,6 +82,19 @@ enum err_code coordinator_add_page(struct coordinator *c,
     return code;
 }
 
+bool coordinator_stop_pages(struct coordinator *c)
+{
+    bool stopped = true;
+    for (size_t i = 0; i < c->pages.len; i++) {
+        if (c->http_ops->release_pages(c->pages.ptr[i])) {
+            c->http_ops->stop(c->pages.ptr[i]); /* its requests are still written */
+        } else {
+            stopped = false;
+        }
+    }
+    return stopped;
+}
+
 const char *coordinator_http_address(const struct coordinator *c)
 {
     return c->pages.len > 0 ? c->http_ops->address(c->pages.ptr[0]) : NULL;

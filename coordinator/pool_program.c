@@ -102,14 +102,14 @@ struct pool_description pool_describe(const struct pool_spec *pool,
     for (size_t i = 0; i < pool->args_len; i++) {
         argv[2 + i] = pool->args[i];
     }
-    VEC(char *) options = { 0 };
+    VEC(char *) options = {};
     for (size_t i = 0; i < pool->options_len; i++) {
         vec_push(&options, pool_option_variable(&pool->options[i]));
     }
     vec_push(&options, NULL);
     const struct command command = { argv, (const char *const *)options.ptr,
                                      .timeout_ms = DESCRIBE_MS };
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = command_run(&command, &text, &err);
     vec_destroy_all(&options, mem_free);
     if (code == ERR_OK) {
@@ -149,7 +149,7 @@ bool pool_program_has(const struct pool_spec *pool, enum pool_feature feature)
 
 struct kept_work pool_text_kept_work(const char *text)
 {
-    struct kept_work work = { 0 };
+    struct kept_work work = {};
     AUTO_POOL_SPEC struct pool_spec *spec = NULL;
     if (text == NULL || pool_spec_parse(text, "--pool", &spec, NULL) != ERR_OK) {
         return work;

@@ -105,7 +105,7 @@ static void writer_main(void *arg)
 
 static void job_push(struct store_thread *st, struct job *job)
 {
-    job->err = (struct err){ 0 };
+    job->err = (struct err){};
     enum err_code code = mpsc_try_push(st->jobs, job);
     ASSERT(code == ERR_OK);
 }
@@ -175,7 +175,7 @@ static void fail(struct store_thread *st, const struct err *err)
 
 void store_thread_check_home(struct store_thread *st)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (store_check_held(st->store, &err) != ERR_OK) {
         fail(st, &err);
     }

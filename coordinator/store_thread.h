@@ -45,7 +45,7 @@ struct store_thread_config {
 enum err_code store_thread_start(const struct store_thread_config *config,
                                  struct store *store,
                                  struct store_thread **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* Gives a batch to the writer; what it names is lent until `committed`. Only one batch
  * may be out (asserted). */

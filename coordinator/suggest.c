@@ -36,10 +36,9 @@ static void work_run(uv_work_t *work)
     suggest_find(&s->known, &s->asked, &s->answer);
 }
 
-static void work_done(uv_work_t *work, int status)
+static void work_done(uv_work_t *work, int)
 {
     struct suggestion *s = container_of(work, struct suggestion, work);
-    UNUSED(status);
     s->owner->works--;
     suggestion_deliver(s);
 }

@@ -33,7 +33,7 @@ static enum err_code
 replay_record(void *ctx, const struct record *record, struct err *err)
 {
     struct replay *replay = ctx;
-    struct err why = { 0 };
+    struct err why = {};
     UNUSED(err);
     if (engine_replay(replay->engine, record, &why) != ERR_OK
         && replay->options->warn != NULL) {
@@ -68,7 +68,7 @@ struct curve_feed {
 static void feed_curve(void *ctx, const struct engine_curve *curve)
 {
     struct curve_feed *feed = ctx;
-    struct curve_points points = { 0 };
+    struct curve_points points = {};
     struct curve_ref ref = { .run_key = curve->run_key,
                              .attempt = curve->key.attempt,
                              .metric = curve->metric,

@@ -37,14 +37,14 @@ struct wiring_options {
 enum err_code wiring_engine(struct store *store,
                             const struct wiring_options *options,
                             struct engine **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* As above from a reader: to be asked, not to go on with, so its effects are dropped
  * and its run keys mean nothing. */
 enum err_code wiring_engine_to_ask(struct store_reader *reader,
                                    const struct wiring_options *options,
                                    struct engine **out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* The same, but of the sweep's trials it has only this one and those that matter to it,
  * and counts of the others: enough to explain the trial, and soon there. *trial is its
@@ -55,10 +55,10 @@ enum err_code wiring_engine_of_few(struct store_reader *reader,
                                    const char *sweep,
                                    uint32_t *trial,
                                    struct engine **out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* Gives a started engine the curves of sweeps that have just been continued. */
 enum err_code
-wiring_load_curves(struct engine *engine, const char *home, struct err *err) MUST_USE;
+wiring_load_curves(struct engine *engine, const char *home, struct err *err);
 
 #endif

@@ -22,6 +22,10 @@
       "the call of its workflow was interrupted") \
     X(CAUSE_DISK_FULL, "disk_full", REC_SWEEP_STATE, WHOLE, "disk full") \
     X(CAUSE_DISCARDED, "discarded", REC_ENDED, ANYWHERE, "so its result is discarded") \
+    X(CAUSE_READ_BACK, "read_back", REC_ENDED, ANYWHERE, \
+      "which an overlapping trial was writing") \
+    X(CAUSE_CODE_EDITED, "code_edited", REC_ENDED, ANYWHERE, \
+      "was edited while the sweep ran") \
     X(CAUSE_FILES_LOST, "files_lost", REC_ENDED, ANYWHERE, \
       "the trial's files may be older or missing") \
     X(CAUSE_FILES_MISSING, "files_missing", REC_ENDED, ANYWHERE, \

@@ -44,7 +44,7 @@ void curve_fini(struct curve *curve)
     mem_free(curve->steps);
     mem_free(curve->losses);
     mem_free(curve->minima);
-    *curve = (struct curve){ 0 };
+    *curve = (struct curve){};
 }
 
 static void grow(struct curve *curve)
@@ -218,7 +218,7 @@ void rung_table_add(struct rung_table *table,
 /* Builds the table again: it is rare, and rankings only grow. */
 void rung_table_remove(struct rung_table *table, uint32_t trial, int64_t from_step)
 {
-    struct rung_table kept = { .rungs = { 0 } };
+    struct rung_table kept = { .rungs = {} };
     for (size_t i = 0; i < table->rungs.len; i++) {
         const struct rung *rung = &table->rungs.ptr[i];
         for (size_t k = 0; k < rung->entries.len; k++) {

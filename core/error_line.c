@@ -3,6 +3,7 @@
  * an error. */
 #include "core/error_line.h"
 
+#include "base/minmax.h"
 #include "base/printable.h"
 
 /* Lines that begin so, after their blanks. */
@@ -100,7 +101,7 @@ static struct str without_torchrun(struct str text)
 
 static void add_beginning(struct str line, struct strbuf *out)
 {
-    size_t len = line.len < ERROR_LINE_BYTES_MAX ? line.len : ERROR_LINE_BYTES_MAX;
+    size_t len = MIN_OF(line.len, ERROR_LINE_BYTES_MAX);
     while (len < line.len && len > 0 && ((unsigned char)line.ptr[len] & 0xc0) == 0x80) {
         len--; /* not within a character */
     }
@@ -115,7 +116,7 @@ static struct str without_lists(struct str text)
     static const char *const headings[] = { "Available options in '",
                                             "Config search path:" };
     struct str rest = text;
-    struct str line = { 0 };
+    struct str line = {};
     size_t end = text.len;
     while (str_split_next(&rest, '\n', &line)) {
         struct str trimmed = str_trim(line);

@@ -6,6 +6,7 @@
 #include "core/fair_share.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/times.h"
 
 /* Paces are powers of this, so that many sweeps have the same. */
@@ -51,7 +52,7 @@ uint32_t fair_share_pace_s(const struct fair_share *account)
 static int64_t to_key(double used_s)
 {
     double ms = used_s * (double)MS_PER_S;
-    return (int64_t)(ms < KEY_MAX ? ms : KEY_MAX);
+    return (int64_t)(MIN_OF(ms, KEY_MAX));
 }
 
 int64_t fair_share_key(const struct fair_share *account, uint32_t held, int64_t now_ns)

@@ -18,7 +18,7 @@ struct history_memo {
 
 void history_init(struct history *history, size_t dims)
 {
-    history_init_more(history, dims, (struct history_more){ 0 });
+    history_init_more(history, dims, (struct history_more){});
 }
 
 void history_init_more(struct history *history, size_t dims, struct history_more more)
@@ -60,7 +60,7 @@ void history_fini(struct history *history)
     mem_free(history->newest);
     mem_free(history->waiting);
     mem_free(history->waiting_x);
-    *history = (struct history){ 0 };
+    *history = (struct history){};
 }
 
 static void grow(struct history *h)

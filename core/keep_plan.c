@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "core/work_files.h"
 
 /* The most trials that can keep files use half of the size for their small ones. */
@@ -40,7 +41,15 @@ static void plan_sweep(const struct keep_entry *trials,
             own->fate = used + own->large_bytes <= size ? FATE_KEPT : FATE_TRIMMED;
         }
         used += own->fate <= FATE_KEPT ? own->large_bytes : 0;
-        safest = own->state > safest ? own->state : safest;
+        safest = MAX_OF(own->state, safest);
+    }
+    for (size_t i = 0; i < len; i++) {
+        struct trial_files *own = &files[i];
+        if (own->fate == FATE_DELETED && own->loser_bytes > 0
+            && used + own->loser_bytes <= size) {
+            own->fate = FATE_SMALLEST;
+            used += own->loser_bytes;
+        }
     }
 }
 
@@ -54,23 +63,34 @@ struct candidate {
 /* The best trial may replace its predecessor, and the runners-up of any cell. */
 static bool gives_way(struct candidate other, struct candidate needy)
 {
-    if (other.files->state != FILES_STORED || other.trial->standing == STANDING_BEST) {
+    bool is_loser = other.files->fate == FATE_SMALLEST;
+    if ((other.files->state != FILES_STORED && !is_loser)
+        || other.trial->standing == STANDING_BEST) {
         return false;
     }
     bool is_worse = needy.trial != NULL && other.trial->rank > needy.trial->rank;
     if (other.files->fate == FATE_PROTECTED) {
         return is_worse && other.trial->sweep == needy.trial->sweep;
     }
-    return other.files->fate == FATE_KEPT
+    return (other.files->fate == FATE_KEPT || is_loser)
            && (is_worse || needy.trial == NULL || needy.files->fate == FATE_PROTECTED);
 }
 
+static uint64_t bytes_to_free(const struct trial_files *files)
+{
+    return files->fate == FATE_SMALLEST ? files->loser_bytes : files->large_bytes;
+}
+
+/* One runner-up's model frees more than the small files of many losers. */
 static int worst_first(const void *a, const void *b)
 {
     const struct candidate *x = a;
     const struct candidate *y = b;
+    static const int order[] = {
+        [FATE_KEPT] = 0, [FATE_SMALLEST] = 1, [FATE_PROTECTED] = 2
+    };
     if (x->files->fate != y->files->fate) {
-        return x->files->fate == FATE_KEPT ? -1 : 1;
+        return order[x->files->fate] - order[y->files->fate];
     }
     if (x->trial->rank != y->trial->rank) {
         return x->trial->rank > y->trial->rank ? -1 : 1;
@@ -97,7 +117,7 @@ static void make_room(const struct keep_ranking *ranking, struct trial_files *fi
         struct candidate other = { &ranking->trials[i], &files[i] };
         if (gives_way(other, needy)) {
             victims[len++] = other;
-            available += files[i].large_bytes;
+            available += bytes_to_free(&files[i]);
         }
     }
     if (ranking->run != 0 && available < ranking->shortage) {
@@ -109,8 +129,9 @@ static void make_room(const struct keep_ranking *ranking, struct trial_files *fi
     qsort(victims, len, sizeof *victims, worst_first);
     uint64_t freed = 0;
     for (size_t i = 0; i < len && freed < ranking->shortage; i++) {
-        victims[i].files->fate = FATE_TRIMMED;
-        freed += victims[i].files->large_bytes;
+        struct trial_files *own = victims[i].files;
+        freed += bytes_to_free(own);
+        own->fate = own->fate == FATE_SMALLEST ? FATE_DELETED : FATE_TRIMMED;
     }
 }
 

@@ -29,7 +29,8 @@ struct keep_ranking {
     uint64_t run;  /* whose files are new; 0: no particular run's */
     uint64_t
         shortage; /* bytes to free for those, or without a run for running trials */
-    const char *pattern; /* of a rule in `artifacts`; NULL: `keep_files` is meant */
+    const char *pattern;  /* of a rule in `artifacts`; NULL: `keep_files` is meant */
+    uint64_t loser_bytes; /* of the smallest files that a loser may keep */
 };
 
 /* From the least to the most safe. */
@@ -43,7 +44,8 @@ enum files_state {
 enum files_fate {
     FATE_PROTECTED, /* no better trial's files are safe */
     FATE_KEPT,
-    FATE_TRIMMED, /* only the small files stay */
+    FATE_TRIMMED,  /* only the small files stay */
+    FATE_SMALLEST, /* only its `loser_bytes` stay */
     FATE_DELETED
 };
 
@@ -51,6 +53,7 @@ struct trial_files {
     uint64_t small_bytes, large_bytes; /* see keep_small_bytes */
     enum files_state state;
     enum files_fate fate; /* the result */
+    uint64_t loser_bytes; /* of its smallest files, within that limit of the ranking */
 };
 
 /* A trial's smallest files count as small while their sum is at most this. */

@@ -96,30 +96,3 @@ bool limits_missed(const struct limits *limits,
     }
     return false;
 }
-
-/* A rung in the first half of a trial is reached before its last report. */
-static bool may_stop_at(const struct limit *limit, int64_t last_step)
-{
-    bool only_nan = limit->value == (limit->kind == LIMIT_BELOW ? -HUGE_VAL : HUGE_VAL);
-    return !only_nan && (limit->rung < 0 || limit->step > last_step / 2);
-}
-
-size_t limits_for_older_agent(struct limit *items, size_t len)
-{
-    int64_t shortest = INT64_MAX;
-    size_t kept = 0;
-    for (size_t i = 0; i < len; i++) {
-        if (items[i].kind == LIMIT_LAST_STEP && items[i].step < shortest) {
-            shortest = items[i].step;
-        }
-    }
-    for (size_t i = 0; i < len; i++) {
-        struct limit limit = items[i];
-        limit.kind = limit.kind == LIMIT_STALLED ? LIMIT_IDLE : limit.kind;
-        if (limit.kind != LIMIT_LAST_STEP
-            && (shortest == INT64_MAX || !may_stop_at(&limit, shortest))) {
-            items[kept++] = limit;
-        }
-    }
-    return kept;
-}

@@ -21,7 +21,6 @@ enum limit_kind {
     LIMIT_ABOVE, /* by a value above `value`, or one that is not a number */
     LIMIT_IDLE, /* when the best of the last `reports` + 1 is worse than the best before
                    them by more than `value` */
-    /* Agents know the following kinds from SWEEP_RULES 7 on. */
     LIMIT_STALLED,   /* as LIMIT_IDLE, but also by exactly `value` */
     LIMIT_LAST_STEP, /* never; and a number reported at `step` misses no other limit */
     LIMIT_KIND_NR
@@ -64,9 +63,5 @@ struct limit_miss {
 bool limits_missed(const struct limits *limits,
                    const struct limit_report *report,
                    struct limit_miss *miss_out);
-
-/* Rewrites limits for an agent before SWEEP_RULES 7, so that it stops no trial that a
- * newer one would spare. Returns their new number. */
-size_t limits_for_older_agent(struct limit *items, size_t len);
 
 #endif

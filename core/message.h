@@ -24,10 +24,14 @@ struct held_attempt {
     uint64_t boot;     /* under which it ran */
 };
 
-/* What other people's processes hold of an agent's GPUs. All zero: not known. */
+/* The state of an agent's GPUs. All zero: not known. */
 struct gpu_load {
-    uint64_t busy; /* bit i: they hold substantial memory on device i */
-    uint32_t free_mib[GPUS_PER_AGENT_MAX]; /* by device index */
+    uint64_t busy; /* bit i: other people's processes hold much memory on device i */
+    uint32_t free_mib[GPUS_PER_AGENT_MAX]; /* that they leave, by device index */
+    uint64_t exclusive;                    /* bit i: device i admits only one process */
+    uint32_t total_mib[GPUS_PER_AGENT_MAX];
+    uint32_t used_mib[GPUS_PER_AGENT_MAX]; /* by trials with `gpus: auto` */
+    uint64_t host_mib; /* the most host memory that one of those holds */
 };
 
 struct msg_hello {
@@ -50,8 +54,6 @@ struct msg_hello {
     struct gpu_load gpu_load;
     bool uses_busy_gpus;   /* the user named the devices */
     uint32_t nodes;        /* machines of its job; 0: 1 */
-    bool sets_experiment;  /* it passes a sweep's experiment on to the trials */
-    uint32_t rules;        /* its SWEEP_RULES; 0: those of this program */
     const char *variables; /* names in its environment, ",A,B,"; NULL: not sent */
     const char *holder;    /* name of the command that it works for; NULL: none */
     const char *home_id;   /* NULL when nothing is held */
@@ -111,8 +113,7 @@ struct msg_welcome {
     uint32_t lease_ms;         /* 0: the default, as for the windows */
     uint32_t window_bytes;     /* unacknowledged report bytes that may be out */
     uint32_t log_window_bytes; /* … and log bytes */
-    bool counts_characters; /* names and values are limited in characters, not bytes */
-    bool has_key_name;      /* the agent's id is the name of its key */
+    bool has_key_name;         /* the agent's id is the name of its key */
 };
 
 struct msg_refuse {
@@ -134,11 +135,10 @@ struct msg_sweep {
     const char *experiment; /* its name in the sweep file; NULL: Default */
     int64_t experiment_id;
     const char *experiment_location; /* of its runs' artifacts; NULL: the home */
-    uint32_t rules; /* SWEEP_RULES when the sweep began; 3 if the sender omits it */
+    uint32_t rules;                  /* see core/stored_rules.h */
     uint64_t kept_bytes;       /* of an attempt's working copy, at most; 0: none */
     uint64_t checkpoint_bytes; /* the same of its checkpoint directory */
     int64_t created_ms;        /* 0: unknown */
-    bool hashes_files;         /* the coordinator accepts provisional hashes */
     bool preload;              /* run.preload, which `spec` lacks */
 };
 
@@ -155,7 +155,8 @@ struct msg_assign {
     struct run_id run_id;
     const double *x;
     size_t x_len;
-    uint64_t gpu_mask; /* bit i: device index i */
+    uint64_t gpu_mask;  /* bit i: device index i */
+    uint32_t gpu_level; /* trials that may share its device; 0: its file says so */
     bool prefetch;
     bool fresh; /* empty its checkpoint directory first */
     uint32_t revision;

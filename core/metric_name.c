@@ -24,7 +24,7 @@ static const char *const high_words[] = {
 };
 /* These make a different quantity of any metric, as in "std_test_score". */
 static const char *const derived_words[] = {
-    "std",   "stdev",  "stddev",         "stderr",         "rank", "time",
+    "std",   "stdev",  "stddev",         "stderr",         "time",
     "scale", "config", "standard_error", "standard error", NULL
 };
 /* These may reverse the goal, as in "accuracy_drop". */
@@ -85,11 +85,27 @@ static bool has_low_word(struct str name)
     return has_any(name, low_endings, false) || has_any(name, low_words, true);
 }
 
+static bool is_reciprocal_rank(struct str name)
+{
+    return has_part(name, "reciprocal", true) && has_part(name, "rank", true);
+}
+
+static bool has_high_word(struct str name)
+{
+    return has_any(name, high_words, true) || is_reciprocal_rank(name);
+}
+
+static bool is_derived(struct str name)
+{
+    return has_any(name, derived_words, true)
+           || (has_part(name, "rank", true) && !is_reciprocal_rank(name));
+}
+
 bool metric_is_max(struct str name, bool *known_out)
 {
     bool low = has_low_word(name);
-    bool high = has_any(name, high_words, true) || has_part(name, "score", true);
-    *known_out = (low || high) && !has_any(name, derived_words, true)
+    bool high = has_high_word(name) || has_part(name, "score", true);
+    *known_out = (low || high) && !is_derived(name)
                  && !has_any(name, reversing_words, true)
                  && !str_starts(name, STR_LIT("1-"));
     /* The scorers of scikit-learn negate losses, but a negative log-likelihood is one.
@@ -102,7 +118,7 @@ bool metric_goal_is_certain(struct str name)
 {
     bool known = false;
     (void)metric_is_max(name, &known);
-    return known && (has_low_word(name) || has_any(name, high_words, true));
+    return known && (has_low_word(name) || has_high_word(name));
 }
 
 bool metric_is_duration(struct str name)
@@ -160,8 +176,7 @@ enum metric_role metric_role_of(struct str name)
     const struct name_words words = classify_words(name);
     bool known = false;
     (void)metric_is_max(name, &known);
-    if (str_starts(name, STR_LIT("system/")) || is_of_one_fold(name)
-        || has_any(name, derived_words, true)
+    if (str_starts(name, STR_LIT("system/")) || is_of_one_fold(name) || is_derived(name)
         || (!known && (words.step || has_any(name, bookkeeping_words, true)))) {
         return METRIC_ROLE_AUXILIARY;
     }

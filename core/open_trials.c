@@ -6,7 +6,7 @@ void open_trials_fini(struct open_trials *open)
 {
     vec_fini(&open->list);
     vec_fini(&open->ended);
-    *open = (struct open_trials){ 0 };
+    *open = (struct open_trials){};
 }
 
 /* The trial's index in the list, or its insertion point. Searches from the end, since

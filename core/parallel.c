@@ -2,6 +2,8 @@
 /* parallel.c – resolves `run.parallel: auto`. */
 #include "core/parallel.h"
 
+#include "base/minmax.h"
+
 enum {
     ROUNDS = 4,
     /* Samplers choose about so many points without results anyway. */
@@ -14,5 +16,5 @@ uint32_t parallel_auto_limit(bool sampler_learns, uint32_t trials)
         return 0;
     }
     uint32_t per_round = (trials + ROUNDS - 1) / ROUNDS;
-    return per_round > STARTUP_TRIALS ? per_round : STARTUP_TRIALS;
+    return MAX_OF(per_round, STARTUP_TRIALS);
 }

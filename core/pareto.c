@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 
 #define NONE UINT32_MAX
 
@@ -208,7 +209,7 @@ static double range_of(const struct member *members, size_t len)
     double high = -HUGE_VAL;
     for (size_t i = 0; i < len; i++) {
         if (isfinite(members[i].value)) {
-            low = low < members[i].value ? low : members[i].value;
+            low = MIN_OF(low, members[i].value);
             high = members[i].value;
         }
     }

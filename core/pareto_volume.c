@@ -11,6 +11,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 
 /* ---- two objectives ---- */
 
@@ -142,7 +143,7 @@ static double alone_among(const double *at,
         double *part = parts + parts_len * dims;
         for (size_t k = 0; k < dims; k++) {
             double other = rows[i].at[skip + k];
-            part[k] = other > at[k] ? other : at[k];
+            part[k] = MAX_OF(other, at[k]);
         }
         if (!is_covered(part, parts, parts_len, dims)) {
             parts_len++;
@@ -257,7 +258,7 @@ static size_t choose_next(const struct pareto_row *rows,
         if (isfinite(most[i]) && most[i] > 0) {
             most[i] =
                 alone_among(rows[i].at, rows[i].dims, chosen, chosen_len, 0, reference);
-            most[i] = most[i] > 0 ? most[i] : 0;
+            most[i] = MAX_OF(most[i], 0);
         }
         if (best == len || most[i] > most[best]) {
             best = i;

@@ -26,8 +26,7 @@ void point_text_add(const struct history_point *points, size_t len, struct strbu
 
 /* Reads text.len / POINT_TEXT_LEN points into `points`, which has room for them.
  * ERR_INVALID: it is not what point_text_add writes. */
-enum err_code point_text_read(struct str text,
-                              struct history_point *points,
-                              struct err *err) MUST_USE;
+enum err_code
+point_text_read(struct str text, struct history_point *points, struct err *err);
 
 #endif

@@ -9,6 +9,8 @@
 /* When its code last changed, in Unix milliseconds. Trials that started earlier ran
  * another program, so the engine disregards their failures. */
 #define TAG_PROJECT_CHANGED_AT "winnow.project.changed_at"
+/* Set once a package of the sweep has private files, which other users must not get. */
+#define TAG_PROJECT_PRIVATE "winnow.project.private"
 
 /* Of a trial: a digest of the code and config files that its last attempt began with.
  */

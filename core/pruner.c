@@ -19,11 +19,7 @@
 
 static const char diverged_name[] = "diverged";
 
-static void none_decide(const struct prune_view *view, struct prune_verdict *verdict)
-{
-    UNUSED(view);
-    UNUSED(verdict);
-}
+static void none_decide(const struct prune_view *, struct prune_verdict *) {}
 
 const struct pruner_ops pruner_none = {
     .name = "none",
@@ -84,7 +80,7 @@ static size_t last_steps(const struct prune_view *view, int64_t out[LAST_STEP_TR
     int64_t ends[LAST_STEP_TRIALS];
     size_t known = 0;
     size_t len = 0;
-    size_t trials = view->sweep_rules >= 7 ? view->finished_len : 0;
+    size_t trials = view->like_optuna ? 0 : view->finished_len;
     for (size_t i = 1; i <= trials && i <= LAST_STEP_TRIALS; i++) {
         if (view->finished[trials - i]->len > 0) {
             ends[known++] = end_of(view, view->finished[trials - i]);
@@ -211,5 +207,5 @@ void stop_rules_fini(struct stop_rules *rules)
         mem_free(rules->rules[i].options);
     }
     mem_free(rules->rules);
-    *rules = (struct stop_rules){ 0 };
+    *rules = (struct stop_rules){};
 }

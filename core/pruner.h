@@ -29,8 +29,9 @@ struct space;
  * held ones side by side. */
 struct stop_rule {
     const struct pruner_ops *ops;
-    double *options; /* one for each of ops->options, owned */
-    uint16_t leaf;   /* its index in the array */
+    double *options;    /* one for each of ops->options, owned */
+    const char *length; /* see `has_length`; borrowed from the space, or NULL */
+    uint16_t leaf;      /* its index in the array */
     uint16_t first_child, children_len;
 };
 
@@ -73,10 +74,11 @@ struct prune_view {
     struct prune_memo *memo; /* for limits; NULL: of this trial only */
     bool judged; /* the agent held the report against its limits: rules that have any
                     record their rungs, but stop nothing */
-    uint32_t sweep_rules; /* SWEEP_RULES by which the sweep prunes */
-    int64_t pause_step;   /* where a member of a population waits next; 0: nowhere */
+    bool like_optuna;   /* decide as Optuna's pruners do, for `winnow optuna` */
+    int64_t pause_step; /* where a member of a population waits next; 0: nowhere */
+    int64_t length; /* of a recorded curve, in place of the rule's parameter; 0: none */
     /* For forecasts: */
-    const struct space *space; /* NULL: the sweep began before SWEEP_RULES 3 */
+    const struct space *space;
     bool sampler_learns;
     /* Writes a trial's point. False: it cannot be compared with others, as when it ran
      * another command. `points` is the ctx. */
@@ -132,6 +134,10 @@ struct pruner_ops {
      * limit would otherwise never apply to programs that report once. */
     bool judges_single_report;
 
+    /* Its first option, `max`, is required, and may name the parameter that gives each
+     * trial's number of steps. */
+    bool has_length;
+
     /* See core/spec/population.h. It promotes, but has no `passes`. */
     bool trains_population;
 
@@ -176,6 +182,9 @@ struct pruner_registry {
     size_t len;
 };
 
+/* The rule for which a stopped trial's last value is its forecast. */
+#define PRUNER_HALVING "halving"
+
 /* Stops nothing; always known. */
 extern const struct pruner_ops pruner_none;
 
@@ -187,7 +196,7 @@ const struct pruner_ops *pruner_find(const struct pruner_registry *registry,
 void pruner_decide(const struct prune_view *view, struct prune_verdict *verdict_out);
 
 /* As pruner_decide; but a newest value that is not a number ends the trial, by a rule
- * `diverged`, unless the rule judges such values itself. From SWEEP_RULES 7 on, a
+ * `diverged`, unless the rule judges such values itself. Except with `like_optuna`, a
  * number at the step where finished trials ended stops nothing. */
 void pruner_judge(const struct prune_view *view, struct prune_verdict *verdict_out);
 

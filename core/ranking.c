@@ -37,7 +37,7 @@ static void add_node(struct ranking *ranking, double value, unsigned levels)
 /* One in four is higher than 1, one in 16 higher than 2, … */
 static unsigned levels_of(uint32_t node)
 {
-    static const uint32_t key[2] = { 0 };
+    static const uint32_t key[2] = {};
     uint32_t counter[4] = { node };
     uint32_t out[4];
     rng_philox4x32(counter, key, out);

@@ -15,6 +15,7 @@
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "core/pruner.h"
 
 #define PACK_ALIGN ((size_t)8)
 
@@ -233,14 +234,14 @@ static void pack_body(struct packer *packer, struct record *record)
         pack_ranking(packer, &record->as.files_ranked);
         return;
     case REC_POOL:
-        pack_text(packer, &record->as.pool.text);
-        return;
     case REC_JOB:
-        pack_text(packer, &record->as.job.id);
+        pack_text(packer, record->kind == REC_POOL ? &record->as.pool.text
+                                                   : &record->as.job.id);
         return;
     case REC_MODEL:
     case REC_EXCLUDED:
     case REC_POPULATION:
+    case REC_PACKING:
     case REC_RUNG:
     case REC_SESSION:
     case REC_SWEEP_STATE:
@@ -263,7 +264,7 @@ static void pack_record(struct packer *packer, struct record *record)
 
 struct record *record_clone(const struct record *record)
 {
-    struct packer packer = { 0 };
+    struct packer packer = {};
     struct record counted = *record;
     pack_record(&packer, &counted);
     struct record *copy = mem_alloc(sizeof *copy + packer.used);
@@ -318,11 +319,13 @@ void verdict_print(const struct rec_verdict *verdict,
         return;
     }
     strbuf_addf(out, ": %s %s at step %lld", metric, value, (long long)verdict->step);
-    if (verdict->has_forecast && verdict->rung >= 0) {
+    bool by_forecast =
+        verdict->has_forecast && strcmp(verdict->rule, PRUNER_HALVING) != 0;
+    if (by_forecast && verdict->rung >= 0) {
         strbuf_adds(out, " is far behind the other trials and not improving");
-    } else if (verdict->has_forecast && !isnan(verdict->threshold)) {
+    } else if (by_forecast && !isnan(verdict->threshold)) {
         strbuf_adds(out, " is worse than all finished trials at that point");
-    } else if (verdict->has_forecast) {
+    } else if (by_forecast) {
         num_format_f64_about(verdict->forecast, limit);
         strbuf_addf(out, "; the forecast result %s is unlikely to be among the best",
                     limit);

@@ -29,6 +29,7 @@
 #include "core/progress.h"
 #include "core/repeat.h"
 #include "core/states.h"
+#include "core/stored_rules.h"
 #include "core/value.h"
 
 /* X(SUFFIX, stored number) */
@@ -63,7 +64,8 @@
     X(TAKEN, 30)        /* a trial's program asked for parameters of an open space */  \
     X(EXCLUDED, 31)     /* a trial's result is ignored, or counts again; cause: why */ \
     X(FILES_RANKED, 32) /* the store applies `keep_files`; not stored itself */        \
-    X(POPULATION, 33)   /* a member waits or is replaced, or all are ranked */
+    X(POPULATION, 33)   /* a member waits or is replaced, or all are ranked */         \
+    X(PACKING, 34)      /* how many trials share a GPU; cause: in words */
 
 #define RECORD_ENUM(suffix, number) REC_##suffix = (number),
 enum record_kind {
@@ -100,53 +102,12 @@ struct rec_note {
     int64_t time_ms;  /* of a file: when it was last changed */
 };
 
-/* How the engine decides about a sweep: the version that it began with, so that its
- * records give the same decisions for ever.
- *   0  as the first release did
- *   1  a value that the objective keeps (objective_keeps_best) counts for samplers and
- *      for kept files also when its trial was pruned; the curve that early stopping
- *      sees goes on where a program's steps begin anew
- *   2  `forbid` is exact with decimals, and samplers find the little that it leaves;
- *      they learn from trials that failed for a reason of their own
- *   3  the sampler `auto` is new (sampler_ops.previous), and the pruner `auto` stops by
- *      a forecast, which samplers take for the trial's result
- *   4  values keep the spelling of the sweep file (`1.0`, `007`), and evaluations
- *      within one epoch are separate steps for the pruner `auto`
- *   5  choices such as [1e5, 2.5e5] are passed as digits, and files may have the key
- *      `spelling`, a fraction of a GPU and `apptainer_env`; a trial that used a whole
- *      job without a checkpoint has timed out; the pruner `auto` tolerates spikes,
- *      and `mode: promote` runs at least one trial to its end; confirmed trials rank
- *      by their repeats; `read` may be a mean; a metric that is printed and logged is
- *      one curve, and global_step is a step in lines
- *   6  the pruner `auto` stops hopeless trials before any has finished, and its
- *      forecasts follow the trial's own curve; of equally good trials the first by
- *      number is best
- *   7  `patience` stops a trial that has not improved by more than `min_delta`; no
- *      pruner stops a trial at its last step; `auto` still counts the hopeless trials
- *      that it stopped when it looks for slow starters
- *   8  files may have `project.workdir`, `project.writes` and `repeats.seeds`; a
- *      metric that a file has is not read from the output
- *   9  files may have `project.freeze`; samplers do not learn from a trial that ran out
- *      of GPU memory because of others (its record marks that); patience starts
- *      again when a trial overtakes one with failed seeds
- *  10  files may have `run.checkpoint: auto`, `run.resume` and `run.save_signal`; the
- *      reported steps decide whether an attempt continues a curve; a heading line
- *      gives its epoch to the lines below it
- *  11  trials with any `run.checkpoint` run in copies, unless the file passes them
- *      {checkpoint_dir}; files may have `run.checkpoint.keep` and `run.epochs`; a
- *      resumed trial ends where undisturbed ones do; a final value without a step
- *      gets its curve's last one; `auto` and `gp` learn scales and divergence,
- *      and weigh durations against `budget.time`; a parameter may be a fidelity;
- *      the pruner may be `pbt`
- * Agents report the newest rules that they know, so raise the number also for a key
- * that they must understand (spec_needs_agent). */
-#define SWEEP_RULES 11u
-
 /* A coordinator opened the home, or one that runs compared its clocks. */
 struct rec_session {
     bool continues;  /* the same coordinator wrote the records before this one … */
     int64_t jump_ms; /* … and its wall clock was since set forward by this much */
-    uint64_t home; /* hash of the home's id, which a backup changes; 0: not recorded */
+    uint64_t home;  /* hash of the home's id, which a backup changes; 0: not recorded */
+    uint32_t rules; /* SWEEP_RULES of a coordinator that starts; 0: not recorded */
     /* With key.sweep, the record is only about that sweep's time budget, which is not
      * used while nothing holds the sweep. */
     bool is_held;
@@ -164,7 +125,7 @@ struct rec_sweep_created {
     const char *mlproject; /* MLproject file's text, NULL when there is none */
     const char *directory; /* absolute folder that relative paths start from */
     const char *project;   /* hash of the project's package, NULL: none */
-    uint32_t rules;        /* SWEEP_RULES then */
+    uint32_t rules;        /* see core/stored_rules.h */
     const char *user;      /* name of the key of who submitted it; NULL: none, the
                               coordinator's own user */
 };
@@ -328,13 +289,19 @@ struct rec_ended {
     bool stop_undone; /* a rule stopped it, but the trial did not end pruned: it leaves
                          the rungs of that step, to be judged there again */
     bool files_only;  /* REC_LATE_END: its files arrived, its last reports did not */
+    bool validated;   /* its objective was read from a validation or test series … */
+    bool unvalidated; /* … or from a training curve, before any validation */
     bool gpu_out_of_memory; /* the program failed for lack of GPU memory */
     bool gpu_was_busy;      /* other people's processes held memory on its GPU */
+    bool gpu_was_shared;    /* it failed beside another trial, and runs again alone */
+    bool gpu_was_small;     /* it lacked memory, and runs again on the largest GPU */
     uint64_t gpu_mask;      /* the devices that it ran on; 0: those assigned */
     bool has_value;
     double value;
     int64_t step;
     struct rec_steps steps;
+    int64_t unsaved_step; /* a member's first one that its newest save lacks; 0: none,
+                             or not known. Not recorded */
     int32_t exit_status;
     uint32_t signal;
     int64_t start_ms; /* wall clock of the agent; 0: the program never started */
@@ -423,6 +390,7 @@ enum population_event {
     POPULATION_ARRIVED,  /* the attempt, which ends next, has reached its rung */
     POPULATION_RANKED,   /* at the rung `step`; the copies and the replaced follow */
     POPULATION_REPLACED, /* the waiting trial stays pruned; cause: why */
+    POPULATION_PAUSED,   /* as an arrival, but the sweep's end came before the rung */
     POPULATION_EVENT_NR
 };
 
@@ -430,6 +398,31 @@ struct rec_population {
     enum population_event event;
     int64_t step;
     double value; /* of the objective at that step, for an arrival */
+};
+
+/* Why no more trials share a GPU. The numbers are stored. */
+enum packing_limit {
+    PACKING_MEASURING,
+    PACKING_THROUGHPUT,
+    PACKING_GPU_MEMORY,
+    PACKING_HOST_MEMORY,
+    PACKING_CPUS,
+    PACKING_SLOTS,
+    PACKING_PARALLEL,
+    PACKING_SAMPLER,
+    PACKING_FAILURES,
+    PACKING_DEVICE,
+    PACKING_MAXIMUM,
+    PACKING_LIMIT_NR
+};
+
+/* In a matrix, key.sweep is the oldest cell, and the level is that of all. */
+struct rec_packing {
+    uint32_t gpu_gib; /* the kind of GPU, by its memory; 0: not known */
+    uint32_t level;   /* trials on each */
+    uint32_t from;    /* it is being compared with this level; 0: it is not */
+    double gain; /* throughput of `from`, else of `level`, over that of 1; 0: unknown */
+    enum packing_limit limit;
 };
 
 struct rec_artifacts_dropped {
@@ -492,6 +485,8 @@ struct record {
     uint64_t run_key;  /* integer key of the run concerned; 0: none */
     uint64_t seq;      /* the attempt's entries up to here are covered; 0: none */
     const char *cause; /* one line for people; NULL: none */
+    uint64_t receipt;  /* REC_NOTES: identifies the report, so that the store takes its
+                          files only once; 0: it cannot arrive twice */
     union {
         struct rec_session session;
         struct rec_sweep_created sweep_created;
@@ -519,6 +514,7 @@ struct record {
         struct rec_model model;
         struct rec_excluded excluded;
         struct rec_population population;
+        struct rec_packing packing;
         struct rec_pool pool;
         struct rec_job job;
     } as;

@@ -5,6 +5,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "core/repeat.h"
 
 struct read_name objective_read_name(enum objective_read read)
@@ -91,8 +92,8 @@ void reducer_add(struct reducer *reducer, struct report_point report)
 static double trailing_mean(const struct reducer *reducer, size_t window)
 {
     const struct repeat_rules mean = { .median = false };
-    double values[READ_WINDOW_MAX] = { 0 };
-    size_t len = window < reducer->len ? window : reducer->len;
+    double values[READ_WINDOW_MAX] = {};
+    size_t len = MIN_OF(window, reducer->len);
     for (size_t i = 0; i < len; i++) {
         values[i] = reducer->recent[reducer->recent_len - len + i].value;
     }

@@ -3,8 +3,8 @@
  *
  * Runs are numbered from 1, and the first is the trial itself. To agents and the store
  * each further run is a trial whose number encodes both the trial and the run. These
- * numbers start at RUN_NUMBERS, which no sweep reaches. Agents of earlier releases
- * accept numbers below 2^27. */
+ * numbers start at RUN_NUMBERS, which no sweep reaches.  Agents accept numbers
+ * below 2^27. */
 #ifndef CORE_REPEAT_H
 #define CORE_REPEAT_H
 
@@ -73,11 +73,6 @@ double run_noise_interval(const struct run_noise *noise, uint32_t len);
  * Other trials rank by their value, and beat a confirmed one only by more than the
  * noise. One whose seeds failed or diverged ranks behind those that lost fewer. Pareto
  * fronts use values alone. */
-
-/* Sweeps with earlier SWEEP_RULES rank all trials by value. */
-#define CONFIRMED_RULES 5u
-/* With earlier rules, the first of equally good trials to finish is the best. */
-#define TIE_BY_NUMBER_RULES 6u
 
 /* The runs of a confirmed trial, without its first. */
 struct confirmed {

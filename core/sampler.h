@@ -36,12 +36,11 @@ struct suggest_request {
     const struct tried *tried; /* NULL: duplicates are allowed; see suggest_is_tried */
     const struct tried *batch; /* points found for trials that do not exist yet; NULL:
                                   none */
-    bool failures_teach; /* points of failed trials tell where others would fail; false:
-                            they tell nothing, as in sweeps of the first editions */
-    uint32_t budget_trials;          /* 0: not bounded */
-    int64_t budget_ms;               /* likewise */
+    uint32_t budget_trials;    /* 0: not bounded */
+    int64_t budget_ms;         /* likewise */
     struct budget_progress progress; /* noted only if ops->uses_budget */
     /* What a sampler passes on to its own parts: */
+    bool ignores_priors;
     bool has_diverged; /* failed rows stand for very poor results */
     const struct duration_model *durations; /* NULL: they do not matter */
     double fidelity; /* that the point must have; 0: the space has none */
@@ -94,10 +93,6 @@ struct sampler_ops {
     /* Appends how a point was made and why, from the cursor given with it; nothing when
      * that is not known. May be NULL: the sampler's name says it all. */
     void (*explain)(const struct space *space, uint64_t cursor, struct strbuf *out);
-
-    /* In sweeps that began before these SWEEP_RULES, the name means `previous`. */
-    uint32_t since;
-    const struct sampler_ops *previous;
 };
 
 /* Finds a sampler by name; NULL when there is none. Injected into core by whoever wires

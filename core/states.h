@@ -109,7 +109,6 @@ const char *sweep_end_text(enum sweep_end end);
 enum sweep_end sweep_end_of_text(const char *text);
 const char *trial_state_name(enum trial_state state);
 /* ERR_USAGE with the nearest name when there is no such state. */
-MUST_USE
 enum err_code
 trial_state_parse(const char *name, enum trial_state *state_out, struct err *err);
 const char *trial_phase_name(enum trial_phase phase);

@@ -28,7 +28,7 @@ struct decimal_number {
 static struct decimal_number round_to_digits(double real, int len)
 {
     char text[NUM_TEXT_SIZE];
-    struct decimal_number number = { 0 };
+    struct decimal_number number = {};
     int printed = snprintf(text, sizeof text, "%.*e", len - 1, real);
     ASSERT(printed > 0 && (size_t)printed < sizeof text);
     const char *at = text;
@@ -109,19 +109,6 @@ static bool is_unprintable(uint32_t code)
     return false;
 }
 
-/* Returns the length of the first character of valid UTF-8. */
-static size_t decode_utf8(const char *text, uint32_t *code_out)
-{
-    uint32_t first = (unsigned char)text[0];
-    size_t len = first < 0xC0 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
-    uint32_t code = len == 1 ? first : first & (0x7FU >> len);
-    for (size_t i = 1; i < len; i++) {
-        code = code << 6 | ((unsigned char)text[i] & 0x3FU);
-    }
-    *code_out = code;
-    return len;
-}
-
 void python_print_repr(const char *text, struct strbuf *out)
 {
     char quote = strchr(text, '\'') != NULL && strchr(text, '"') == NULL ? '"' : '\'';
@@ -129,8 +116,9 @@ void python_print_repr(const char *text, struct strbuf *out)
     const char letters[] = { quote, '\\', 'n', 'r', 't' };
     strbuf_addc(out, quote);
     while (*text != '\0') {
-        uint32_t code = 0;
-        size_t len = decode_utf8(text, &code);
+        size_t len = str_utf8_len(str_from_n(text, strnlen(text, 4)));
+        len = len > 0 ? len : 1;
+        uint32_t code = str_code_point(str_from_n(text, len));
         const char *found = strchr(escaped, *text);
         if (found != NULL) {
             strbuf_addf(out, "\\%c", letters[found - escaped]);

@@ -84,7 +84,7 @@ enum word_kind word_kind_of(struct str word)
     if (word.len == 0 || word.len > WORD_BYTES_MAX) {
         return WORD_OTHER;
     }
-    char lower[WORD_BYTES_MAX] = { 0 };
+    char lower[WORD_BYTES_MAX] = {};
     for (size_t i = 0; i < word.len; i++) {
         lower[i] = ascii_lower(word.ptr[i]);
     }

@@ -68,9 +68,15 @@ static inline bool artifact_is_passed_on(const char *path)
 /* A trial's tag: the attempt whose large files were deleted in favour of better trials.
  */
 #define TAG_FILES_TRIMMED "winnow.files.trimmed"
+/* The same for a trial that is not among the best, so its model is probably gone. */
+#define TAG_FILES_DROPPED "winnow.files.dropped"
 
 /* A trial's tag, which outlasts the artifacts: how many such files it wrote. */
 #define TAG_FILES_WRITTEN "winnow.files.written"
+/* A trial's tag: it wrote this file, which had put an earlier result in doubt. */
+#define TAG_FILES_REWRITTEN "winnow.files.rewritten"
+/* A sweep's tag: whether its trials may overlap in the project directory. */
+#define TAG_FILES_OVERLAP "winnow.files.overlap"
 /* Warnings in tags of a trial. The first of each kind is copied to the sweep. */
 #define TAG_FILES_DISCARDED "winnow.files.discarded"
 #define TAG_FILES_SHARED    "winnow.files.shared"
@@ -82,9 +88,6 @@ static inline bool artifact_is_passed_on(const char *path)
 #define TAG_FILES_LINKED     "winnow.files.linked"
 #define TAG_FILES_CHANGED                                                              \
     "winnow.files.changed" /* set by optuna_runner/trials/reruns.py */
-/* The same, ending in a command to which a client adds its --home or --connect. */
-#define TAG_FILES_REUSABLE "winnow.files.reusable"
-#define WARNING_REUSABLE   "reusable_files"
 /* The same for `run.checkpoint`: no snapshot, a discarded save, a start from scratch.
  */
 #define TAG_SAVES_UNPROTECTED "winnow.checkpoint.unprotected"
@@ -93,7 +96,5 @@ static inline bool artifact_is_passed_on(const char *path)
 /* … and a resumed trial that trained too long. */
 #define TAG_SAVES_OVERRUN "winnow.checkpoint.overrun"
 #define WARNING_OVERRUN   "overrun"
-/* A warning in a tag of the sweep: an agent of an earlier release keeps no files. */
-#define TAG_FILES_OUTDATED_AGENT "winnow.files.outdated_agent"
 
 #endif

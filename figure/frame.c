@@ -29,7 +29,7 @@ static struct scale representable(struct scale scale)
     double least = scale.log ? MAGNITUDE_MIN : -MAGNITUDE_MAX;
     double low = clamp_f64(scale.low, least, MAGNITUDE_MAX);
     double high = clamp_f64(scale.high, least, MAGNITUDE_MAX);
-    if (high - low <= max_f64(fabs(low) * RELATIVE_RANGE_MIN, MAGNITUDE_MIN)) {
+    if (high - low <= MAX_OF(fabs(low) * RELATIVE_RANGE_MIN, MAGNITUDE_MIN)) {
         low = high = fabs(low) < MAGNITUDE_MIN ? 0 : low;
     }
     struct scale result = scale_numbers(low, high, scale.log);
@@ -45,8 +45,8 @@ static struct scale with_margins(struct scale scale, struct margins margins)
     scale = representable(scale);
     if (scale.log) {
         double decades = log10(scale.high) - log10(scale.low);
-        scale.low /= pow(10, min_f64(margins.low * decades, 5));
-        scale.high *= pow(10, min_f64(margins.high * decades, 5));
+        scale.low /= pow(10, MIN_OF(margins.low * decades, 5));
+        scale.high *= pow(10, MIN_OF(margins.high * decades, 5));
     } else {
         double range = scale.high - scale.low;
         scale.low -= margins.low * range;

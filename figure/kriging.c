@@ -86,7 +86,7 @@ static double solve(struct kriging *model, struct hyperparameters hyper)
         log_determinant += 2 * log(matrix[i * n + i]);
     }
     model->lengths = hyper.lengths;
-    return (double)n * log(max_f64(misfit, 1e-12)) + log_determinant;
+    return (double)n * log(MAX_OF(misfit, 1e-12)) + log_determinant;
 }
 
 static struct hyperparameters search(struct kriging *model, double samples_per_site)
@@ -104,7 +104,7 @@ static struct hyperparameters search(struct kriging *model, double samples_per_s
                                                  noises[k] * samples_per_site };
                 double cost = solve(model, hyper);
                 best = cost < best_cost ? hyper : best;
-                best_cost = min_f64(cost, best_cost);
+                best_cost = fmin(cost, best_cost);
             }
         }
     }
@@ -145,7 +145,7 @@ double kriging_distance(const struct kriging *model, struct figure_point at)
     for (size_t i = 0; i < model->sites.len; i++) {
         double dx = at.x - model->sites.ptr[i].at.x;
         double dy = at.y - model->sites.ptr[i].at.y;
-        least = min_f64(least, dx * dx + dy * dy);
+        least = MIN_OF(least, dx * dx + dy * dy);
     }
     return sqrt(least);
 }

@@ -141,7 +141,7 @@ label_wrap(const char *text, double font_size, double width, size_t lines_max)
         char *line = last ? shorten(rest, width) : mem_strndup(rest.ptr, bytes);
         label.shortened = last && !str_eq_c(rest, line);
         vec_push(&label.lines, line);
-        label.width = max_f64(label.width, label_width(line, font_size));
+        label.width = MAX_OF(label.width, label_width(line, font_size));
         rest = str_trim(without_head(rest, bytes));
     }
     return label;
@@ -159,7 +159,7 @@ struct affixes {
 
 static void keep_shared(struct affixes *shared, struct str a, struct str b)
 {
-    size_t len = (size_t)min_u64(a.len, b.len);
+    size_t len = (size_t)MIN_OF(a.len, b.len);
     size_t prefix = 0;
     size_t suffix = 0;
     while (prefix < len && a.ptr[prefix] == b.ptr[prefix]) {
@@ -168,8 +168,8 @@ static void keep_shared(struct affixes *shared, struct str a, struct str b)
     while (suffix < len && a.ptr[a.len - 1 - suffix] == b.ptr[b.len - 1 - suffix]) {
         suffix++;
     }
-    shared->prefix = (size_t)min_u64(shared->prefix, prefix);
-    shared->suffix = (size_t)min_u64(shared->suffix, suffix);
+    shared->prefix = (size_t)MIN_OF(shared->prefix, prefix);
+    shared->suffix = (size_t)MIN_OF(shared->suffix, suffix);
 }
 
 /* The whole words that a name shares with all others that need more than one line. */
@@ -187,7 +187,7 @@ static struct affixes shared_affixes(const struct label_names *names, struct str
     while (shared.prefix > 0 && !is_separator(name.ptr[shared.prefix - 1])) {
         shared.prefix--;
     }
-    shared.suffix = (size_t)min_u64(shared.suffix, name.len - shared.prefix - 1);
+    shared.suffix = (size_t)MIN_OF(shared.suffix, name.len - shared.prefix - 1);
     while (shared.suffix > 0 && !is_separator(name.ptr[name.len - shared.suffix])) {
         shared.suffix--;
     }

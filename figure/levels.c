@@ -23,7 +23,7 @@ static double roundest(double value, double low, double high)
     if (low <= 0 && high >= 0) {
         return 0;
     }
-    double unit = pow(10, floor(log10(max_f64(fabs(low), fabs(high)))));
+    double unit = pow(10, floor(log10(MAX_OF(fabs(low), fabs(high)))));
     for (int digits = 1; digits < 13; digits++) {
         for (int parts = 1; parts <= 2; parts++) {
             double step = unit / parts;
@@ -61,13 +61,13 @@ static struct levels levels_of_sorted(const double *sorted, size_t len)
         double only = roundest(least, least, least);
         return (struct levels){ .bands = 1, .bounds = { only, only } };
     }
-    size_t bands = (size_t)min_u64(len, LEVELS_BANDS_MAX);
+    size_t bands = (size_t)MIN_OF(len, LEVELS_BANDS_MAX);
     double width = 100.0 / (double)bands; /* in percent */
     double slack = (most - least) / LEVELS_BANDS_MAX;
     double below = percentile_of_sorted(sorted, len, width) - least;
     double above = most - percentile_of_sorted(sorted, len, 100 - width);
-    below = LEEWAY * (below > 0 ? min_f64(below, slack) : slack);
-    above = LEEWAY * (above > 0 ? min_f64(above, slack) : slack);
+    below = LEEWAY * (below > 0 ? MIN_OF(below, slack) : slack);
+    above = LEEWAY * (above > 0 ? MIN_OF(above, slack) : slack);
     struct levels levels = { .bounds = { roundest(least, least - below, least) } };
     for (size_t i = 1; i < bands; i++) {
         double at = (double)i * width;
@@ -109,7 +109,7 @@ struct levels levels_of(const struct figure_surface *surface)
 /* How far a value lies in an outer band, in bands. */
 static double overshoot(double distance, double own_range, double inner_range)
 {
-    return min_f64(log2(1 + distance / min_f64(own_range, inner_range)), OVERSHOOT_MAX);
+    return MIN_OF(log2(1 + distance / MIN_OF(own_range, inner_range)), OVERSHOOT_MAX);
 }
 
 double levels_position(const struct levels *levels, double value)

@@ -98,7 +98,7 @@ static void follow(struct tracer *t, size_t edge, struct outline *outline)
 
 struct outline outline_trace(const struct node_grid *grid, double level)
 {
-    struct outline outline = { .points = { 0 } };
+    struct outline outline = { .points = {} };
     struct tracer t = { grid, level, grid->columns + 2, grid->rows + 2, NULL };
     size_t edges = 2 * t.width * t.height;
     t.next = mem_alloc_array(edges, sizeof *t.next);

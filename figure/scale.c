@@ -2,6 +2,8 @@
 /* scale.c – linear, logarithmic and categorical axes. */
 #include "figure/figure.h"
 
+#include "base/minmax.h"
+
 #include <math.h>
 
 struct scale scale_numbers(double low, double high, bool log)
@@ -90,7 +92,7 @@ static size_t log_ticks(const struct scale *scale, size_t want, double *out)
 
 size_t scale_ticks(const struct scale *scale, size_t want, double *out)
 {
-    want = want < 1 ? 1 : want > SCALE_TICKS_MAX ? SCALE_TICKS_MAX : want;
+    want = want < 1 ? 1 : MIN_OF(SCALE_TICKS_MAX, want);
     if (scale->items == NULL) {
         size_t n = scale->log ? log_ticks(scale, want, out) : 0;
         return n > 1 ? n : even_ticks(scale, want, out);

@@ -228,7 +228,7 @@ static void trace_tile(const struct tracing *t)
         };
         values[i] = kriging_estimate(&t->tile->model, at);
         distances[i] = kriging_distance(&t->tile->model, at);
-        least = min_f64(least, values[i]);
+        least = MIN_OF(least, values[i]);
     }
     size_t first = band_of(levels, least);
     for (size_t band = first; band < levels->bands; band++) {

@@ -77,17 +77,16 @@ static void measure(struct page *page)
         frame->height = svg_frame_height(panel, usual_height(page, panel));
         double before = svg_y_axis_width(frame, has_y_title(page, i));
         double after = svg_row_texts_width(panel) + svg_colour_bar_width(frame);
-        page->before[column] = max_f64(page->before[column], before);
-        page->after[column] =
-            max_f64(page->after[column], max_f64(after, FRAME_MARGIN));
+        page->before[column] = MAX_OF(page->before[column], before);
+        page->after[column] = MAX_OF(page->after[column], MAX_OF(after, FRAME_MARGIN));
     }
     double columns = (double)page->columns;
     double taken = 2 * PAGE_MARGIN + (columns - 1) * COLUMN_GAP;
     for (size_t column = 0; column < page->columns; column++) {
         taken += page->before[column] + page->after[column];
     }
-    page->width = max_f64(page->columns > 1 ? PAGE_WIDTH : COLUMN_WIDTH,
-                          taken + columns * FRAME_WIDTH_MIN);
+    page->width = MAX_OF(page->columns > 1 ? PAGE_WIDTH : COLUMN_WIDTH,
+                         taken + columns * FRAME_WIDTH_MIN);
     page->frame_width = (page->width - taken) / columns;
 }
 
@@ -144,7 +143,7 @@ static void draw_panels(struct page *page)
         double height = 0;
         for (size_t column = 0; column < page->columns && first + column < len;
              column++) {
-            height = max_f64(height, draw_panel(page, first + column, left));
+            height = MAX_OF(height, draw_panel(page, first + column, left));
             left += cell_width(page, column) + COLUMN_GAP;
         }
         page->y += height + BLOCK_GAP / 2;

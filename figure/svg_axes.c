@@ -40,7 +40,7 @@ static double widest_item(const struct scale *scale)
 {
     double width = 0;
     for (size_t i = 0; i < scale->items_len; i++) {
-        width = max_f64(width, label_width(scale->items[i], SVG_FONT_SIZE));
+        width = MAX_OF(width, label_width(scale->items[i], SVG_FONT_SIZE));
     }
     return width;
 }
@@ -52,8 +52,8 @@ static void choose_items(struct ticks *ticks,
                          double spacing)
 {
     double items = (double)scale->items_len;
-    size_t every = (size_t)max_f64(ceil(spacing * items / length - 1e-6),
-                                   ceil(items / SCALE_TICKS_MAX));
+    size_t every = (size_t)MAX_OF(ceil(spacing * items / length - 1e-6),
+                                  ceil(items / SCALE_TICKS_MAX));
     ticks->len = 0;
     ticks->minor_len = 0;
     for (size_t i = 0; i < scale->items_len; i++) {
@@ -129,8 +129,8 @@ double svg_frame_height(const struct figure_panel *panel, double usual)
     double lines = widest_item(scale) > y_name_width(panel) ? 2 : 1;
     double row = lines * line_height() + 1;
     if (panel->lanes > 0) {
-        row = max_f64(row + ROW_HEIGHT - line_height() - 1,
-                      min_f64((double)panel->lanes * LANE_HEIGHT, usual));
+        row = MAX_OF(row + ROW_HEIGHT - line_height() - 1,
+                     MIN_OF((double)panel->lanes * LANE_HEIGHT, usual));
     }
     return clamp_f64(row * (double)scale->items_len,
                      panel->lanes > 0 ? ROWS_HEIGHT_MIN : usual, FRAME_HEIGHT_MAX);
@@ -166,9 +166,9 @@ double svg_y_axis_width(const struct frame *frame, bool titled)
     for (size_t i = 0; i < ticks.len; i++) {
         if (frame->y.items != NULL) {
             AUTO_LABEL struct label name = y_name(frame, ticks.values[i]);
-            width = max_f64(width, name.width);
+            width = MAX_OF(width, name.width);
         } else {
-            width = max_f64(width, tick_label_width(&ticks.labels[i], SVG_FONT_SIZE));
+            width = MAX_OF(width, tick_label_width(&ticks.labels[i], SVG_FONT_SIZE));
         }
     }
     AUTO_LABEL struct label title = y_title(frame);
@@ -290,9 +290,9 @@ static double draw_slanted_names(struct x_axis *axis, struct strbuf *out)
         struct figure_point at = { frame_x(frame, tick), axis->top + overhang };
         double space = (at.x - overhang - axis->left) / SLANT;
         AUTO_LABEL struct label name =
-            item_label(&frame->x, tick, min_f64(space, SLANTED_NAME_WIDTH), 1);
+            item_label(&frame->x, tick, MIN_OF(space, SLANTED_NAME_WIDTH), 1);
         svg_label(&name, (struct svg_place){ at, SVG_END, -45 }, out);
-        widest = max_f64(widest, name.width);
+        widest = MAX_OF(widest, name.width);
     }
     return widest * SLANT + 2 * overhang;
 }
@@ -356,7 +356,7 @@ double svg_row_texts_width(const struct figure_panel *panel)
         const struct figure_row_text *row = &panel->row_texts.ptr[i];
         AUTO_LABEL struct label text =
             label_wrap(row->text, SVG_FONT_SIZE, ROW_TEXT_WIDTH, 1);
-        width = row->inside ? width : max_f64(width, GAP + text.width);
+        width = row->inside ? width : MAX_OF(width, GAP + text.width);
     }
     return width;
 }

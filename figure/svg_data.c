@@ -42,8 +42,8 @@ draw_bar(const struct frame *frame, const struct figure_bar *bar, struct strbuf 
 {
     struct figure_point from = to_page(frame, bar->from);
     struct figure_point to = to_page(frame, bar->to);
-    svg_rect((struct svg_rect){ min_f64(from.x, to.x), min_f64(from.y, to.y),
-                                max_f64(fabs(to.x - from.x), BAR_WIDTH_MIN),
+    svg_rect((struct svg_rect){ MIN_OF(from.x, to.x), MIN_OF(from.y, to.y),
+                                MAX_OF(fabs(to.x - from.x), BAR_WIDTH_MIN),
                                 fabs(to.y - from.y) },
              "", out);
 }
@@ -87,8 +87,8 @@ static void pen_line_to(struct pen *pen, struct figure_point to)
 {
     const struct frame *frame = pen->frame;
     struct figure_point from = pen->at;
-    bool visible = max_f64(from.y, to.y) >= frame->top
-                   && min_f64(from.y, to.y) <= frame->top + frame->height;
+    bool visible = MAX_OF(from.y, to.y) >= frame->top
+                   && MIN_OF(from.y, to.y) <= frame->top + frame->height;
     if (visible && !pen->down) {
         svg_path_to('M', clip(frame, from, to), pen->path);
     }

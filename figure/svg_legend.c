@@ -70,7 +70,7 @@ static void add_lines(struct legend *legend, const struct figure_panel *panel)
 {
     size_t last = 0;
     for (size_t i = 0; i < panel->lines.len; i++) {
-        last = panel->lines.ptr[i]->series > last ? panel->lines.ptr[i]->series : last;
+        last = MAX_OF(panel->lines.ptr[i]->series, last);
     }
     for (size_t series = 0; series <= last; series++) {
         for (size_t i = 0; i < panel->lines.len; i++) {
@@ -189,7 +189,7 @@ static double column_width(const struct legend *legend, size_t column, size_t co
 {
     double width = 0;
     for (size_t i = column; i < legend->entries.len; i += columns) {
-        width = max_f64(width, entry_width(legend, &legend->entries.ptr[i]));
+        width = MAX_OF(width, entry_width(legend, &legend->entries.ptr[i]));
     }
     return width;
 }

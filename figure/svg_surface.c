@@ -77,7 +77,7 @@ static double title_offset(const struct levels *levels)
     double widest = 0;
     for (size_t i = 0; i <= levels->bands; i++) {
         struct tick_label label = tick_label_of(levels->bounds[i]);
-        widest = max_f64(widest, tick_label_width(&label, SVG_FONT_SIZE));
+        widest = MAX_OF(widest, tick_label_width(&label, SVG_FONT_SIZE));
     }
     return BAR_OFFSET + BAR_WIDTH + SVG_LABEL_OFFSET + widest + TITLE_GAP;
 }

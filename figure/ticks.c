@@ -72,7 +72,7 @@ double tick_label_width(const struct tick_label *label, double font_size)
 static void label_evenly(struct ticks *ticks)
 {
     double largest =
-        max_f64(fabs(ticks->values[0]), fabs(ticks->values[ticks->len - 1]));
+        MAX_OF(fabs(ticks->values[0]), fabs(ticks->values[ticks->len - 1]));
     int exponent = is_plain(largest) ? 0 : exponent_of(largest);
     double unit = pow(10, exponent);
     double step = (ticks->values[1] - ticks->values[0]) / unit;

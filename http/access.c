@@ -52,7 +52,7 @@ static bool is_loopback(const char *name)
 static bool is_local_name(const char *host)
 {
     static const char localhost[] = "localhost";
-    struct str name = { 0 };
+    struct str name = {};
     if (!split_port(str_from(host), &name)) {
         return false;
     }

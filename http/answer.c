@@ -7,6 +7,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "http/range.h"
 #include "http/server_internal.h"
 
@@ -156,12 +157,11 @@ void http_answer_err(struct http_request *request, const struct err *err)
 /* ---- streams ---- */
 
 /* The library wants more of the body. */
-static ssize_t on_read(void *ctx, uint64_t at, char *bytes, size_t max)
+static ssize_t on_read(void *ctx, uint64_t, char *bytes, size_t max)
 {
     struct http_request *request = ctx;
     struct http_stream *stream = request->stream;
-    UNUSED(at);
-    size_t n = stream->waiting.len < max ? stream->waiting.len : max;
+    size_t n = MIN_OF(stream->waiting.len, max);
     if (n > 0) {
         memcpy(bytes, stream->waiting.ptr, n);
         strbuf_consume(&stream->waiting, n);

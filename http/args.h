@@ -14,14 +14,13 @@ struct http_request;
 /* The query of a GET (a field given several times is a list), else the body's members;
  * without a body there are none. ERR_INVALID when it is no JSON object, or, but for a
  * GET, said to be something else than JSON. New reference. */
-enum err_code
-http_args(struct http_request *request, json_t **out, struct err *err) MUST_USE;
+enum err_code http_args(struct http_request *request, json_t **out, struct err *err);
 
 /* The same with what is left of the body, when a part was read by other means. */
 enum err_code http_args_of(struct http_request *request,
                            struct str body,
                            json_t **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* The token behind `Authorization: Bearer`, or the password behind `Basic`, both as
  * MLflow's clients send them. The page sends X-Winnow-Token instead, because a proxy's

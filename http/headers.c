@@ -12,11 +12,9 @@ struct header_count {
 };
 
 static enum MHD_Result
-count_header(void *ctx, enum MHD_ValueKind kind, const char *name, const char *value)
+count_header(void *ctx, enum MHD_ValueKind, const char *name, const char *)
 {
     struct header_count *wanted = ctx;
-    UNUSED(kind);
-    UNUSED(value);
     wanted->count += strcasecmp(name, wanted->name) == 0;
     return MHD_YES;
 }

@@ -100,7 +100,7 @@ struct http_tls_config {
 /* Loads both files, and copies the configuration. */
 enum err_code http_tls_create(const struct http_tls_config *config,
                               struct http_tls **out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* After the daemon has stopped. NULL is allowed. */
 void http_tls_destroy(struct http_tls *tls);
 

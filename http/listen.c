@@ -55,7 +55,7 @@ static bool is_loopback(const struct sockaddr_storage *address)
 static enum err_code
 address_of(int fd, char **address_out, bool *is_local_out, struct err *err)
 {
-    struct sockaddr_storage address = { 0 };
+    struct sockaddr_storage address = {};
     socklen_t len = sizeof address;
     char host[NI_MAXHOST];
     char port[NI_MAXSERV];

@@ -215,7 +215,7 @@ void http_request_complete(struct http_request *request)
     } else if (request->file < 0) { /* an empty file is one, too */
         IGNORE_ERR(file_open(request, &request->body_err), "looked at by the caller");
     } else if (lseek(request->file, 0, SEEK_SET) != 0) {
-        err_set_errno(&request->body_err, errno, "cannot read a body again");
+        (void)err_set_errno(&request->body_err, errno, "cannot read a body again");
     }
 }
 
@@ -288,10 +288,9 @@ struct each {
 };
 
 static enum MHD_Result
-on_field(void *ctx, enum MHD_ValueKind kind, const char *name, const char *value)
+on_field(void *ctx, enum MHD_ValueKind, const char *name, const char *value)
 {
     const struct each *each = ctx;
-    UNUSED(kind);
     each->fn(each->ctx, name, value != NULL ? value : "");
     return MHD_YES;
 }

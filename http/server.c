@@ -37,10 +37,8 @@ static void on_kick(uv_idle_t *kick)
     daemon_run(kick->data);
 }
 
-static void on_ready(uv_poll_t *poll, int status, int events)
+static void on_ready(uv_poll_t *poll, int, int)
 {
-    UNUSED(status);
-    UNUSED(events);
     struct http_server *server = poll->data;
     server->reruns = 0;
     daemon_run(server);
@@ -167,13 +165,12 @@ static enum MHD_Result on_access(void *ctx,
                                  struct MHD_Connection *connection,
                                  const char *path,
                                  const char *method,
-                                 const char *version,
+                                 const char *,
                                  const char *body,
                                  size_t *body_len,
                                  void **state)
 {
     struct http_request *request = *state;
-    UNUSED(version);
     if (request == NULL) {
         leave_handshake(
             ctx, MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
@@ -190,14 +187,11 @@ static enum MHD_Result on_access(void *ctx,
     return request_finish(request);
 }
 
-static void on_completed(void *ctx,
-                         struct MHD_Connection *connection,
+static void on_completed(void *,
+                         struct MHD_Connection *,
                          void **state,
-                         enum MHD_RequestTerminationCode code)
+                         enum MHD_RequestTerminationCode)
 {
-    UNUSED(ctx);
-    UNUSED(connection);
-    UNUSED(code);
     if (*state != NULL) {
         http_request_destroy(*state);
         *state = NULL;
@@ -205,12 +199,11 @@ static void on_completed(void *ctx,
 }
 
 static void on_connection(void *ctx,
-                          struct MHD_Connection *connection,
+                          struct MHD_Connection *,
                           void **context,
                           enum MHD_ConnectionNotificationCode what)
 {
     struct http_server *server = ctx;
-    UNUSED(connection);
     if (what == MHD_CONNECTION_NOTIFY_STARTED) {
         *context = mem_alloc(sizeof(struct http_peer));
         server->new_connections++;

@@ -70,7 +70,7 @@ struct http_config {
  */
 enum err_code http_server_create(const struct http_config *config,
                                  struct http_server **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* "HOST:PORT" with the real port. Borrowed. */
 const char *http_server_address(const struct http_server *server);
@@ -100,7 +100,7 @@ struct str http_request_body(const struct http_request *request);
 bool http_request_has_body(struct http_request *request);
 /* Which user of this machine holds the other end of the connection; the kernel is asked
  * once a connection. ERR_NOTFOUND: nobody here, or nobody any more. */
-enum err_code http_request_owner(struct http_request *request, uid_t *uid_out) MUST_USE;
+enum err_code http_request_owner(struct http_request *request, uid_t *uid_out);
 /* The file with the body, at its beginning; -1: none. Path in *path_out (borrowed): the
  * taker renames or removes it; what is still there at the end is removed. */
 int http_request_file(const struct http_request *request, const char **path_out);

@@ -107,7 +107,7 @@ enum err_code http_listen(const char *listen,
                           int *fd_out,
                           char **address_out,
                           bool *is_local_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* ---- server.c ---- */
 

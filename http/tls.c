@@ -145,7 +145,7 @@ static enum err_code load_key(struct key_pair *pair, const char *path, struct er
 
 static bool key_matches(const struct key_pair *pair)
 {
-    unsigned char ids[2][64] = { 0 };
+    unsigned char ids[2][64] = {};
     size_t lens[2] = { sizeof ids[0], sizeof ids[1] };
     gnutls_pubkey_t derived = NULL;
     bool matches =
@@ -205,7 +205,7 @@ static bool files_changed(struct http_tls *tls)
     const char *const paths[] = { tls->cert_path, tls->key_path };
     AUTO_STRBUF struct strbuf stamp = STRBUF_INIT(PEM_BYTES_MAX);
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-        struct stat status = { 0 };
+        struct stat status = {};
         IGNORE_ERR(stat(paths[i], &status), "loading reports a missing file");
         strbuf_addf(&stamp, "%llu %lld %o %lld.%ld;", (unsigned long long)status.st_ino,
                     (long long)status.st_size, (unsigned)status.st_mode,
@@ -220,8 +220,8 @@ static bool files_changed(struct http_tls *tls)
 }
 
 /* NOLINTNEXTLINE(readability-function-size): GnuTLS prescribes the parameters. */
-static int on_handshake(gnutls_session_t session,
-                        const struct gnutls_cert_retr_st *info,
+static int on_handshake(gnutls_session_t,
+                        const struct gnutls_cert_retr_st *,
                         gnutls_pcert_st **chain,
                         unsigned *chain_len,
                         gnutls_ocsp_data_st **ocsp,
@@ -229,9 +229,7 @@ static int on_handshake(gnutls_session_t session,
                         gnutls_privkey_t *key,
                         unsigned *flags)
 {
-    struct err err = { 0 };
-    UNUSED(session);
-    UNUSED(info);
+    struct err err = {};
     if (files_changed(running) && load(running, &err) != ERR_OK) {
         running->warn("warning: keeping the previous certificate: %s", err.msg);
     }

@@ -6,4 +6,4 @@ add_proto_library(wandb_gen metrics/formats/wandb)
 # Reads metrics from a program's output and files. Pure.
 add_module(metrics . *)
 add_dependencies(metrics tensorboard_gen_files wandb_gen_files)
-target_link_libraries(metrics PUBLIC core base PRIVATE tensorboard_gen wandb_gen)
+target_link_libraries(metrics PUBLIC core base PRIVATE tensorboard_gen wandb_gen PkgConfig::zlib)

@@ -110,7 +110,6 @@ void duplicates_add(struct duplicates *self,
     struct paired_curve *curve = map_u64_get(&self->curves, (uintptr_t)point->name);
     if (curve == NULL) {
         curve = mem_alloc(sizeof *curve);
-        curve->differs = self->keeps_both;
         map_u64_set(&self->curves, (uintptr_t)point->name, curve);
     }
     if (source == POINT_LOGGED) {

@@ -14,7 +14,7 @@ struct log_rule_set;
 enum err_code log_rule_set_create(const struct log_rule *rules,
                                   size_t len,
                                   struct log_rule_set **set_out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* NULL allowed. */
 void log_rule_set_destroy(struct log_rule_set *set);
 /* Matches are appended to names->hits. */
@@ -43,7 +43,7 @@ struct preset_rule;
 /* Compiles its patterns. */
 enum err_code preset_rule_create(const struct metric_preset *preset,
                                  struct preset_rule **rule_out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* NULL allowed. */
 void preset_rule_destroy(struct preset_rule *rule);
 void scan_preset(struct line_scan *scan,

@@ -2,6 +2,7 @@
 /* line_pipeline.c – runs a line through the stages: tokenize, name, emit. Pure. */
 #include "metrics/metrics.h"
 
+#include "base/minmax.h"
 #include "base/text.h"
 #include "metrics/emit/emit.h"
 #include "metrics/internal.h"
@@ -25,6 +26,15 @@ static void take_pairs(struct line_scan *scan)
     scan_settle(scan, from);
 }
 
+/* "Top 5: 0.9" belongs to the heading above it, although it gives no metric. */
+static bool is_unread_field(struct str line)
+{
+    size_t at = MIN_OF(str_find(line, STR_LIT(": ")), str_chr(line, '='));
+    struct str value = str_trim(str_sub(line, at + 1, line.len));
+    char first = str_at(value, str_at(value, 0) == '-' ? 1 : 0);
+    return (ascii_is_digit(first) || first == '[') && !names_phase_or_step(line);
+}
+
 static void take_heading(struct metric_names *names, struct str line)
 {
     names->section = heading_phase(line);
@@ -46,7 +56,8 @@ static void scan_unknown(struct line_scan *scan, struct str line)
     } else if (scan->partial) {
         return;
     } else {
-        if (scan->printed && names->wanted.len > 0 && !names->legacy) {
+        if (scan->printed && names->wanted.len > 0
+            && (names->section == DATA_PHASE_NONE || !is_unread_field(line))) {
             take_heading(names, line);
         }
         /* After a timestamp, matching many numbers costs more than the full parse. */
@@ -56,7 +67,7 @@ static void scan_unknown(struct line_scan *scan, struct str line)
     shape_learn(names, line);
 }
 
-void scan_output(struct line_scan *scan, struct str line)
+static void scan_line(struct line_scan *scan, struct str line)
 {
     struct metric_names *names = scan->names;
     scan->line = line;
@@ -76,5 +87,32 @@ void scan_output(struct line_scan *scan, struct str line)
             return;
         }
     }
-    names->section = scan->printed ? shape->section_after : names->section;
+    if (scan->printed && names->section != shape->section_after
+        && (shape->has_pairs || !is_unread_field(line))) {
+        names->section = shape->section_after;
+    }
+}
+
+static bool is_rule(struct str line)
+{
+    size_t at = 0;
+    while (at < line.len && strchr("-=_*~#+ ", line.ptr[at]) != nullptr) {
+        at++;
+    }
+    return at == line.len;
+}
+
+/* A rule ends a section, unless it underlines the heading. */
+void scan_output(struct line_scan *scan, struct str line)
+{
+    struct metric_names *names = scan->names;
+    enum data_phase section = names->section;
+    bool underlines = names->is_below_heading && is_rule(line);
+    scan_line(scan, line);
+    if (scan->printed && !scan->partial) {
+        names->section = underlines ? section : names->section;
+        names->is_below_heading =
+            names->section != DATA_PHASE_NONE
+            && (underlines || heading_phase(line) == names->section);
+    }
 }

@@ -13,6 +13,7 @@
 #include "core/spec/results.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/sweep_spec.h"
+#include "core/stored_rules.h"
 #include "metrics/emit/emit.h"
 #include "metrics/internal.h"
 #include "metrics/metrics.h"
@@ -42,9 +43,11 @@ static void scan_part(const struct metric_rules *rules,
                       bool drawn)
 {
     if (line.len == 0) {
-        if (!drawn || scan->names->legacy) {
+        if (!drawn) {
             tokenize_blank_line(scan->names);
-            scan->names->section = DATA_PHASE_NONE;
+            if (!scan->names->is_below_heading) {
+                scan->names->section = DATA_PHASE_NONE;
+            }
         }
         return;
     }
@@ -52,9 +55,7 @@ static void scan_part(const struct metric_rules *rules,
         !rules->searches || metric_names_may_search(scan->names, scan->time_ms);
     scan->first = scan->points->items.len;
     scan->drew = false;
-    if (scan->names->follows_steps) {
-        heading_take_epoch(scan->names, line);
-    }
+    heading_take_epoch(scan->names, line);
     if (scan->names->counts_lost) {
         metric_names_take_closing_epoch(scan->names, line);
     }
@@ -68,6 +69,8 @@ static void scan_part(const struct metric_rules *rules,
             if (!scan_known(scan, rules->known, scan->names->presets + rules->len,
                             line)) {
                 scan_output(scan, line);
+            } else {
+                scan->names->is_below_heading = false;
             }
             break;
         case METRIC_PATTERN:
@@ -145,7 +148,7 @@ static void scan_drawings(const struct metric_rules *rules,
             start = i + 1;
         }
     }
-    scan->partial = !ended || scan->names->legacy;
+    scan->partial = !ended;
     scan_part(rules, scan, str_sub(text, start, text.len), true);
 }
 
@@ -167,7 +170,7 @@ void metric_line(const struct metric_rules *rules,
 {
     struct line_scan scan = line_begin(rules, names, time_ms, points);
     struct str text = without_escapes(&names->plain, line);
-    if (text.len > 0 && text.ptr[text.len - 1] == '\r' && !names->legacy) {
+    if (text.len > 0 && text.ptr[text.len - 1] == '\r') {
         text.len--; /* CRLF is no redraw */
     }
     if (names->held.len == 0 && str_chr(text, '\r') == text.len
@@ -213,7 +216,7 @@ void metric_line_tick(struct metric_names *names,
                       struct metric_points *points)
 {
     struct line_scan scan = scan_begin(names, points, time_ms);
-    if (names->follows_steps && time_ms - names->held_ms >= HELD_MS_MAX) {
+    if (time_ms - names->held_ms >= HELD_MS_MAX) {
         scan_flush_held(&scan);
     }
     if (names->has_queued) {
@@ -325,18 +328,19 @@ struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
 {
     struct metric_names *names = metric_names_create();
     unsigned resumed = spec->run.checkpoint != CHECKPOINT_NONE ? USE_RESUMED : 0;
-    names->legacy = spec->rules < 4;
-    names->follows_steps = spec->rules >= 10;
-    names->anchors_steps = spec->rules >= 11;
-    names->ignores_global_step = spec->rules < 5;
-    names->files_first = spec->rules >= 8 && reads_files(spec);
+    names->files_first = reads_files(spec);
     names->splits_epochs = sweep_spec_splits_epochs(spec);
-    for (size_t i = 0; i < (names->legacy ? 1 : results_len(spec)); i++) {
+    for (size_t i = 0; i < results_len(spec); i++) {
         const struct objective *result = results_at(spec, i);
         enum objective_read read = objective_reads(result);
         unsigned use = read == READ_MIN ? USE_LEAST : read == READ_MAX ? USE_MOST : 0;
         use |=
-            spec->rules >= 10 && !has_threshold(spec, result->metric) ? USE_SECONDS : 0;
+            read == READ_LAST && rules_average_folds(spec->rules) ? USE_FOLD_MEAN : 0;
+        use |= read > READ_MEAN ? USE_MEAN : 0;
+        if (!has_threshold(spec, result->metric)) {
+            use |= rules_convert_durations(spec->rules) ? USE_SECONDS : 0;
+            use |= rules_convert_sizes(spec->rules) ? USE_BYTES : 0;
+        }
         metric_names_use(names, result->metric, use | resumed);
     }
     metric_names_use(names, spec->stop_metric, sweep_spec_stops(spec) ? USE_PRUNED : 0);

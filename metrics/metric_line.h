@@ -35,12 +35,12 @@ struct sweep_spec;
 enum err_code metric_rules_create(const struct metric_source *sources,
                                   size_t len,
                                   struct metric_rules **rules_out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* Rules of `on_log` that are applied to the same lines; once. */
 enum err_code metric_rules_add_log(struct metric_rules *rules,
                                    const struct log_rule *log_rules,
                                    size_t len,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 /* NULL allowed. */
 void metric_rules_destroy(struct metric_rules *rules);
 

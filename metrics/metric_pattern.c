@@ -15,7 +15,7 @@
 static bool read_group(struct str line, struct str group, double *value_out)
 {
     size_t at = (size_t)(group.ptr - line.ptr);
-    struct number number = { 0 };
+    struct number number = {};
     char decimal = '.';
     char next = at + group.len < line.len ? group.ptr[group.len] : ' ';
     bool parsed = num_parse_f64_ext(group, value_out) == ERR_OK;

@@ -62,7 +62,7 @@ static struct str *special(struct said *said, const char *group)
 static struct said group_text(const struct pattern *pattern,
                               const struct pattern_match *match)
 {
-    struct said said = { 0 };
+    struct said said = {};
     for (size_t i = 0; i < pattern_groups_len(pattern); i++) {
         struct str *is = special(&said, pattern_group_name(pattern, i));
         if (is != NULL && match->groups[i].ptr != NULL) {
@@ -108,7 +108,7 @@ static void add_pair(struct reading *reading,
                      struct str text)
 {
     struct preset_memory *memory = reading->memory;
-    struct str before = { 0 };
+    struct str before = {};
     double value = 0;
     if (!metric_parse_value(text, &value)) {
         return;
@@ -342,8 +342,7 @@ static bool take_line(struct line_scan *scan,
     int64_t step = 0;
     bool stepped = group_number(said.step, &step);
     /* Lightning resets its bar after it has saved, and names the next epoch later. */
-    bool is_reset = scan->names->follows_steps && memory->held.len > 0
-                    && str_find(line, STR_LIT(" 0%|")) < line.len;
+    bool is_reset = memory->held.len > 0 && str_find(line, STR_LIT(" 0%|")) < line.len;
     if (sort->hold != PRESET_HOLD_BLOCK
         && (!stepped || is_reset || step != memory->held_step)) {
         scan_preset_held(scan, rule, memory);

@@ -20,7 +20,6 @@ enum point_source {
 /* State for one attempt; starts zeroed. */
 struct duplicates {
     struct map_u64 curves; /* by the address of the name, which metric_names interns */
-    bool keeps_both;       /* pairs nothing, as in sweeps with rules below 5 */
 };
 
 /* Appends the points to record now. One point of each metric may wait for its

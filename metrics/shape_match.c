@@ -53,7 +53,7 @@ static bool has_shape(const struct line_scan *scan,
     for (size_t i = 0; i < shape->len; i++) {
         const struct shape_slot *slot = &shape->slots[i];
         size_t same = slot->at - from;
-        struct number number = { 0 };
+        struct number number = {};
         if (line.len - at < same
             || memcmp(line.ptr + at, shape->text + from, same) != 0) {
             return false;

@@ -213,7 +213,7 @@ enum err_code blob_of_file(const char *path,
     }
     enum err_code code = blob_of_fd(fd, hash_out, size_out, err);
     if (code != ERR_OK && err != NULL) {
-        err_wrap(err, "'%s'", path);
+        (void)err_wrap(err, "'%s'", path);
     }
     return code;
 }
@@ -448,7 +448,7 @@ enum err_code blob_part_write(struct blob_part *part,
     enum err_code code = write_at(part->fd, part->have, fresh, fresh_len, err);
     if (code != ERR_OK) {
         if (err != NULL) {
-            err_wrap(err, "'%s'", part->path);
+            (void)err_wrap(err, "'%s'", part->path);
         }
         return code;
     }

@@ -43,14 +43,12 @@ void blob_sum_destroy(struct blob_sum *sum);
 
 void blob_of_bytes(const void *bytes, size_t n, struct blob_hash *out);
 /* Reads fd from where it stands to its end. */
-enum err_code blob_of_fd(int fd,
-                         struct blob_hash *hash_out,
-                         uint64_t *size_out,
-                         struct err *err) MUST_USE;
+enum err_code
+blob_of_fd(int fd, struct blob_hash *hash_out, uint64_t *size_out, struct err *err);
 enum err_code blob_of_file(const char *path,
                            struct blob_hash *hash_out,
                            uint64_t *size_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* Copies from where fd stands to its end into a new file `path`, which only the owner
  * may read. */
@@ -58,7 +56,7 @@ enum err_code blob_copy_fd(int fd,
                            const char *path,
                            struct blob_hash *hash_out,
                            uint64_t *size_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* ---- what is there ---- */
 
@@ -68,7 +66,7 @@ char *blob_path(const char *dir, const struct blob_hash *hash) MUST_USE;
 enum err_code blob_size(const char *dir,
                         const struct blob_hash *hash,
                         uint64_t *size_out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 /* Says that the blob is wanted now, so that it is not taken for left over. */
 void blob_touch(const char *dir, const struct blob_hash *hash);
 /* Keeps small content, durably; what is there already is left alone. */
@@ -76,14 +74,14 @@ enum err_code blob_keep_bytes(const char *dir,
                               const void *bytes,
                               size_t n,
                               struct blob_hash *hash_out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* Moves a whole file, which its writer has hashed, under its name, durably. It must lie
  * on the file system of dir and is gone afterwards, also if the blob was there already.
  */
 enum err_code blob_keep_file(const char *dir,
                              const char *path,
                              const struct blob_hash *hash,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* ---- one that arrives in pieces ---- */
 
@@ -97,7 +95,7 @@ enum err_code blob_part_open(const char *dir,
                              const struct blob_hash *hash,
                              uint64_t size,
                              struct blob_part **part_out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* Bytes that need not be sent (again); equal to the size when all are there. */
 uint64_t blob_part_have(const struct blob_part *part);
 /* False unless all of these bytes are there. */
@@ -111,11 +109,11 @@ enum err_code blob_part_write(struct blob_part *part,
                               uint64_t offset,
                               const void *bytes,
                               size_t n,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* All bytes are there (else ERR_STATE): compares the hash, syncs, gives the file its
  * name. ERR_CORRUPT: these are other bytes; they are thrown away, and have is 0 again.
  * Takes the time to read the file if an earlier writer began it. */
-enum err_code blob_part_finish(struct blob_part *part, struct err *err) MUST_USE;
+enum err_code blob_part_finish(struct blob_part *part, struct err *err);
 /* Lets go of the lock; what is not finished stays for the next writer. NULL allowed. */
 void blob_part_close(struct blob_part *part);
 

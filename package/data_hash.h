@@ -44,7 +44,7 @@ struct data_version {
 enum err_code data_hash(const char *path,
                         const struct data_options *options,
                         struct data_version *out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* Hashes and stores in one pass, so *out describes exactly the stored bytes. A
  * directory becomes a tar for package_unpack, which depends only on the directory's
@@ -52,12 +52,12 @@ enum err_code data_hash(const char *path,
 enum err_code data_store(const char *path,
                          const char *blob_dir,
                          struct data_version *out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* Fills in the hashes of files that the caller has listed after opening the cache. */
 enum err_code data_hash_listed(struct data_list *list,
                                const struct hash_cache *cache,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* ---- data_list.c: the files of an input or output, with what stat reports of them.
  * Blocking; any thread. */
@@ -88,10 +88,9 @@ struct data_list {
 
 /* Lists list->root: a file, or everything below a directory, following symbolic links.
  * Takes one stat for each entry. */
-enum err_code data_list_read(struct data_list *list, struct err *err) MUST_USE;
+enum err_code data_list_read(struct data_list *list, struct err *err);
 /* ERR_CLOSED once list->cancel is set. */
-enum err_code data_list_check_cancel(const struct data_list *list,
-                                     struct err *err) MUST_USE;
+enum err_code data_list_check_cancel(const struct data_list *list, struct err *err);
 /* Takes `path`. */
 void data_list_add(struct data_list *list, char *path, const struct stat *status);
 /* The path of an entry including the root; owned. */

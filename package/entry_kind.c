@@ -66,7 +66,7 @@ struct tree_census tree_census(const char *dir, bool stops_at_source)
 {
     struct tree_census census = { .entries = 0 };
     bool has_json = false;
-    VEC(char *) queue = { 0 };
+    VEC(char *) queue = {};
     vec_push(&queue, mem_strdup(dir));
     for (size_t i = 0;
          i < queue.len && census.entries <= DATASET_ENTRIES_MAX && !census.has_source;

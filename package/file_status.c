@@ -22,7 +22,7 @@ void file_status_print(const struct scan *scan, struct strbuf *out)
 /* The list comes with the package, whose links all stay inside it. */
 static void apply_entry(int root, struct str entry)
 {
-    uint64_t numbers[3] = { 0 };
+    uint64_t numbers[3] = {};
     struct str word;
     struct stat status;
     for (size_t i = 0; i < ARRAY_LEN(numbers); i++) {

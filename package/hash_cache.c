@@ -133,7 +133,7 @@ static int compare_newest_first(const void *a, const void *b)
 static void evict_tables(const char *directory)
 {
     AUTO_DIR struct dir dir = dir_open(directory);
-    VEC(struct table_file) files = { 0 };
+    VEC(struct table_file) files = {};
     struct stat status;
     uint64_t bytes = 0;
     while (dir_next(&dir)) {

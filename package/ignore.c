@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ignore.c – patterns of `.winnowignore`.
  * Owns: the parsed lines. Knows: how patterns are written and matched. Does not know:
- * files; it is asked about each path.
- *
- * A double star is the one wildcard that may stand for many segments. Going back to the
- * last one seen is then enough, so matching takes at most pattern times path, whatever
- * somebody writes. */
+ * files; it is asked about each path. */
 #include "package/ignore.h"
 
 #include "base/glob.h"
@@ -34,39 +30,6 @@ struct ignore {
 
 /* ---- whole paths ---- */
 
-static bool path_matches(struct str pattern, struct str path)
-{
-    struct str star_pattern = { 0 }; /* behind the last double star, ptr NULL: none */
-    struct str star_path = { 0 };
-    struct str segment = { 0 };
-    struct str name = { 0 };
-    while (path.ptr != NULL) {
-        struct str rest = pattern;
-        bool more = rest.ptr != NULL && str_split_next(&rest, '/', &segment);
-        if (more && str_eq_c(segment, "**")) {
-            if (rest.ptr == NULL) {
-                return true;
-            }
-            pattern = rest;
-            star_pattern = rest;
-            star_path = path;
-            continue;
-        }
-        IGNORE_ERR(!str_split_next(&path, '/', &name), "there is one");
-        if (more && glob_part_match(segment, name)) {
-            pattern = rest;
-            continue;
-        }
-        if (star_pattern.ptr == NULL) {
-            return false;
-        }
-        IGNORE_ERR(!str_split_next(&star_path, '/', &name), "it takes one more");
-        pattern = star_pattern;
-        path = star_path;
-    }
-    return pattern.ptr == NULL;
-}
-
 static struct str last_segment(struct str path)
 {
     struct str rest = path;
@@ -84,7 +47,7 @@ ignore_verdict(const struct ignore *ignore, const char *path, bool is_folder)
     for (size_t i = ignore == NULL ? 0 : ignore->rules.len; i > 0; i--) {
         const struct rule *rule = &ignore->rules.ptr[i - 1];
         if ((is_folder || !rule->folders)
-            && (rule->rooted ? path_matches(rule->pattern, whole)
+            && (rule->rooted ? glob_match_git(rule->pattern, whole)
                              : glob_part_match(rule->pattern, name))) {
             return rule->back ? IGNORE_INCLUDED : IGNORE_EXCLUDED;
         }
@@ -122,24 +85,14 @@ bool ignore_matches(const struct ignore *ignore, const char *path, bool is_folde
 /* Moves *at behind the set that begins there; the problem, or NULL. */
 static const char *check_set(struct str pattern, size_t *at)
 {
-    size_t i = *at + 1;
-    if (i < pattern.len && (pattern.ptr[i] == '!' || pattern.ptr[i] == '^')) {
-        i++;
-    }
-    for (size_t first = i; i < pattern.len; i++) {
-        if (pattern.ptr[i] == ']' && i > first) {
-            *at = i + 1;
-            return NULL;
-        }
-        if (pattern.ptr[i] == '[' && i + 1 < pattern.len && pattern.ptr[i + 1] == ':') {
-            return "character classes such as [:alpha:] are not supported";
-        }
-        if (pattern.ptr[i] == '/') {
-            break;
-        }
-        i += pattern.ptr[i] == '\\' ? 1 : 0;
-    }
-    return "'[' without ']'; write '\\[' for a literal bracket";
+    size_t end = glob_set_end(pattern, *at);
+    struct str set = str_sub(pattern, *at + 1, end > 0 ? end - *at - 1 : pattern.len);
+    *at = end;
+    return str_contains(set, "[:")
+               ? "character classes such as [:alpha:] are not supported"
+           : end == 0 || str_contains(set, "/")
+               ? "'[' without ']'; write '\\[' for a literal bracket"
+               : nullptr;
 }
 
 static const char *check_pattern(struct str pattern)
@@ -219,7 +172,7 @@ enum err_code ignore_parse(struct str text, struct ignore **ignore_out, struct e
     struct str rest = str_from_n(ignore->text, text.len);
     struct str line;
     for (int number = 1; str_split_next(&rest, '\n', &line); number++) {
-        struct err problem = { 0 };
+        struct err problem = {};
         if (add_line(ignore, line, &problem) != ERR_OK) {
             ignore_destroy(ignore);
             return err_set(err, problem.code, "line %d: %s", number, problem.msg);

@@ -26,7 +26,7 @@ struct ignore;
 /* ERR_TOOBIG: more patterns than IGNORE_PATTERNS_MAX; ERR_INVALID: a set without its
  * end or a `\` at the end of a line, with the line's number. */
 enum err_code
-ignore_parse(struct str text, struct ignore **ignore_out, struct err *err) MUST_USE;
+ignore_parse(struct str text, struct ignore **ignore_out, struct err *err);
 /* NULL allowed. */
 void ignore_destroy(struct ignore *ignore);
 

@@ -69,12 +69,38 @@ bool ignored_data_git_ignores(const struct ignored_data *data,
     return verdict == IGNORE_EXCLUDED;
 }
 
+bool file_name_is_private(const char *path)
+{
+    return glob_match_any(".env .env.* *.env .envrc .netrc .npmrc .pypirc *.pem *.key "
+                          "id_rsa id_ed25519 *secret* *credentials* kaggle.json",
+                          text_base_name(path));
+}
+
+bool dir_is_private(const char *path, mode_t mode)
+{
+    return S_ISDIR(mode) && text_base_name(path)[0] == '.'
+           && (mode & (S_IRGRP | S_IROTH)) == 0;
+}
+
+static bool is_in_private_dir(const char *root, const char *path)
+{
+    bool found = false;
+    for (const char *end = strchr(path, '/'); end != nullptr && !found;
+         end = strchr(end + 1, '/')) {
+        AUTO_FREE char *dir = mem_printf("%s/%.*s", root, (int)(end - path), path);
+        struct stat status;
+        found = text_base_name(dir)[0] == '.' && stat(dir, &status) == 0
+                && dir_is_private(dir, status.st_mode);
+    }
+    return found;
+}
+
 bool file_is_private(const char *root, const char *path)
 {
-    if (!glob_match_any(
-            ".env .env.* *.env .envrc .netrc .npmrc .pypirc *.pem *.key id_rsa "
-            "id_ed25519 *secret* *credentials* kaggle.json",
-            text_base_name(path))) {
+    if (is_in_private_dir(root, path)) {
+        return true;
+    }
+    if (!file_name_is_private(path)) {
         return false;
     }
     CLEANUP(ignored_data_fini) struct ignored_data data = { .root = root };

@@ -81,7 +81,7 @@ static bool walk_all(struct walk *walk)
     for (int steps = 0; walk->rest.len > 0; steps++) {
         AUTO_FREE char *rest = strbuf_take(&walk->rest);
         struct str left = str_from(rest);
-        struct str name = { 0 };
+        struct str name = {};
         IGNORE_ERR(!str_split_next(&left, '/', &name), "there is at least one part");
         strbuf_add_str(&walk->rest, left);
         bool stays = steps < STEPS_MAX;

@@ -14,10 +14,8 @@ bool link_stays(int root, const char *path);
  * `suffix_len` bytes. The file stays if the target is not in `top`, because a later
  * download could write through the link, or if something else has that name. That is an
  * error unless the target is absolute. */
-enum err_code link_restore(const char *top,
-                           const char *path,
-                           size_t suffix_len,
-                           struct err *err) MUST_USE;
+enum err_code
+link_restore(const char *top, const char *path, size_t suffix_len, struct err *err);
 /* Removes `path` if link_restore has made it. */
 void link_remove_restored(const char *path);
 

@@ -33,11 +33,11 @@ struct manifest {
 /* Reads all of it. The errors are those of unpacking or packing. `filter` may be NULL.
  */
 enum err_code
-manifest_read_package(const char *tar, struct manifest *out, struct err *err) MUST_USE;
+manifest_read_package(const char *tar, struct manifest *out, struct err *err);
 enum err_code manifest_read_folder(const char *folder,
                                    const struct package_filter *filter,
                                    struct manifest *out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 /* A zeroed one is allowed. */
 void manifest_fini(struct manifest *manifest);
 
@@ -56,6 +56,6 @@ void manifest_compare(const struct manifest *was,
 enum err_code manifest_read_file(const struct manifest *manifest,
                                  const struct manifest_entry *entry,
                                  struct strbuf *buf,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

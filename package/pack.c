@@ -269,7 +269,7 @@ enum err_code package_pack(const char *folder,
                            struct package_info *info_out,
                            struct err *err)
 {
-    struct package_info info = { 0 };
+    struct package_info info = {};
     uint64_t nonce = 0;
     clock_entropy(&nonce, sizeof nonce);
     AUTO_FREE char *path = mem_printf("%s/pack.%016" PRIx64 ".tmp", blob_dir, nonce);

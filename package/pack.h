@@ -44,7 +44,10 @@ struct package_filter {
     const struct left_out *compared;
     bool
         versions_private; /* private files are packaged although they could be shared */
-    bool is_sent;         /* it gets the times and modes of its files */
+    /* Whether trials may need the private directory of this name. NULL: they may. */
+    bool (*needs_dir)(const char *root, const char *sweep_text, const char *name);
+    const char *sweep_text; /* borrowed */
+    bool is_sent;           /* it gets the times and modes of its files */
     const char *repository; /* a `.git` that it gets; NULL: none */
 };
 
@@ -74,13 +77,13 @@ enum err_code package_pack(const char *folder,
                            const struct package_limits *limits,
                            const char *blob_dir,
                            struct package_info *info_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* What would be packed, without reading it: content_bytes and files. The errors are the
  * same, but for files that cannot be read. */
 enum err_code package_measure(const char *folder,
                               const struct package_limits *limits,
                               struct package_info *info_out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 #endif

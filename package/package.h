@@ -60,7 +60,7 @@ struct project_ignore {
 enum err_code project_ignore_read(const char *root,
                                   const char *workdir,
                                   struct project_ignore *out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 bool project_ignore_matches(const struct project_ignore *ignore,
                             const char *path,
                             bool is_dir);
@@ -110,7 +110,11 @@ void ignored_data_weigh(struct ignored_data *data, size_t from);
 enum entry_size entry_size_of(const char *root, const char *path, uint64_t *copied);
 void ignored_data_fini(struct ignored_data *data);
 
-/* Whether git ignores the file, and its name suggests that it holds keys. */
+/* Whether the file's name suggests that it holds keys. */
+bool file_name_is_private(const char *path);
+/* Whether it is a hidden directory that only its owner may read, such as .ssh. */
+bool dir_is_private(const char *path, mode_t mode);
+/* Whether the file is in such a directory, or has such a name and git ignores it. */
 bool file_is_private(const char *root, const char *path);
 
 /* ---- file_status.c: what a package for another machine has besides the files. Its

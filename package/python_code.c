@@ -95,7 +95,7 @@ enum err_code python_code_unpack(char **dir_out, struct err *err)
 {
     AUTO_FREE char *cache = cache_root_default(".");
     bool has_home = cache[0] == '/';
-    struct err why = { 0 };
+    struct err why = {};
     if (has_home && python_code_unpack_below(cache, dir_out, &why) == ERR_OK) {
         return ERR_OK;
     }

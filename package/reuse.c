@@ -52,7 +52,7 @@ void package_index_print(const struct scan *scan, struct strbuf *out)
     for (size_t i = 0; i < scan->entries.len; i++) {
         const struct scan_entry *entry = &scan->entries.ptr[i];
         const struct timespec time =
-            entry->kind == PACKAGE_FILE ? entry->stat.st_mtim : (struct timespec){ 0 };
+            entry->kind == PACKAGE_FILE ? entry->stat.st_mtim : (struct timespec){};
         if (entry->kind != PACKAGE_LINK) {
             strbuf_addf(out, "%" PRIu64 " %d %d %" PRIu64 " %lld %ld %s", offset,
                         (int)entry->kind, entry->executable, entry->size,

@@ -294,6 +294,8 @@ static bool leave_out(struct scanner *s, struct scan_entry *entry, bool is_ignor
         left_out_add(&s->scan->left_out, LEFT_OUT_SMALL, path, NULL);
         return true;
     }
+    is_ignored |= !s->filter->versions_private && dir_is_private(path, mode)
+                  && !leads_to_code(s, path);
     bool by_git =
         !is_ignored && s->sharing == SHARE_GIT_IGNORED && may_be_data(s, entry);
     if ((!is_ignored && !by_git) || (!S_ISDIR(mode) && !S_ISREG(mode))
@@ -315,6 +317,17 @@ static bool is_unused_environment(const struct scanner *s,
            && !leads_to_code(s, entry->path) && entry_is_environment(full);
 }
 
+/* Tools look for .ssh and .aws in the home directory, so a copy is only a risk. */
+static bool is_unused_private_dir(const struct scanner *s,
+                                  const struct scan_entry *entry)
+{
+    const struct package_filter *filter = s->filter;
+    return filter != nullptr && filter->needs_dir != nullptr
+           && dir_is_private(entry->path, entry->stat.st_mode)
+           && !filter->needs_dir(s->ignored.root, filter->sweep_text,
+                                 text_base_name(entry->path));
+}
+
 /* Lists one name of a folder, unless it is left out or gone again. Takes the path. */
 static enum err_code add_entry(struct scanner *s, char *path)
 {
@@ -332,7 +345,8 @@ static enum err_code add_entry(struct scanner *s, char *path)
     if (!filter_passes(s->filter, path, S_ISDIR(entry.stat.st_mode))
         || entry_is_database(full)
         || (s->sharing != SHARE_NOTHING && leave_out(s, &entry, is_ignored))
-        || is_ignored || is_unused_environment(s, &entry, full)) {
+        || is_ignored || is_unused_environment(s, &entry, full)
+        || is_unused_private_dir(s, &entry)) {
         mem_free(entry.target);
         mem_free(path);
         return ERR_OK;
@@ -482,7 +496,7 @@ static enum err_code scan_all(struct scanner *s)
 
 struct package_limits package_limits_filled(const struct package_limits *limits)
 {
-    struct package_limits filled = { 0 };
+    struct package_limits filled = {};
     if (limits != NULL) {
         filled = *limits;
     }

@@ -44,7 +44,7 @@ struct package_limits package_limits_filled(const struct package_limits *limits)
 enum err_code scan_folder(const char *folder,
                           const struct package_limits *limits,
                           struct scan *scan_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* Once, for one that was given. */
 void scan_fini(struct scan *scan);
 

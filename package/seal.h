@@ -16,6 +16,6 @@
 enum err_code package_seal(const char *folder,
                            struct blob_hash *seal_out,
                            uint64_t *bytes_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 #endif

@@ -4,6 +4,7 @@
 #include "package/tar.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -45,7 +46,7 @@ static void put_octal(char *field, size_t size, uint64_t value)
 static void put_text(char *field, size_t size, const char *text)
 {
     size_t len = strlen(text);
-    memcpy(field, text, len < size ? len : size);
+    memcpy(field, text, MIN_OF(len, size));
 }
 
 static void add_block(struct strbuf *out,
@@ -81,7 +82,7 @@ static void add_zeros(struct strbuf *out, size_t n)
 /* An entry that holds a text too long for its field. */
 static void add_long(struct strbuf *out, char type, const char *text)
 {
-    struct header header = { .rest = { 0 } };
+    struct header header = { .rest = {} };
     size_t len = strlen(text) + 1;
     put_octal(header.mode, sizeof header.mode, 0644);
     put_octal(header.size, sizeof header.size, len);
@@ -111,7 +112,7 @@ void tar_add_header(struct strbuf *out, const struct scan_entry *entry)
     static const char types[] = {
         [PACKAGE_FOLDER] = '5', [PACKAGE_FILE] = '0', [PACKAGE_LINK] = '2'
     };
-    struct header header = { .rest = { 0 } };
+    struct header header = { .rest = {} };
     const char *target = entry->target != NULL ? entry->target : "";
     bool runs = entry->kind != PACKAGE_FILE || entry->executable;
     if (strlen(target) > sizeof header.link) {

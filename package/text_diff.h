@@ -18,6 +18,6 @@ enum err_code text_diff(const char *scratch,
                         struct str was,
                         struct str is,
                         struct strbuf *out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 #endif

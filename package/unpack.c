@@ -392,7 +392,7 @@ enum err_code package_unpack(const char *archive,
     if (mkdir(hidden, 0700) != 0) {
         return err_set_errno(err, errno, "cannot make folder '%s'", hidden);
     }
-    struct err cause = { 0 };
+    struct err cause = {};
     struct unpacker u = { .limits = package_limits_filled(limits), .err = &cause };
     u.times[0].tv_sec = (time_t)(clock_wall().ms / 1000);
     u.times[1] = u.times[0];
@@ -401,7 +401,8 @@ enum err_code package_unpack(const char *archive,
                              ? err_set_errno(&cause, errno, "cannot open '%s'", hidden)
                              : unpack_in_utf8(archive, root, &u, &cause);
     if (code != ERR_OK) {
-        err_set(err, code, "unpacking '%s': %s", show_path(archive).text, cause.msg);
+        (void)err_set(err, code, "unpacking '%s': %s", show_path(archive).text,
+                      cause.msg);
     } else {
         code = give_name(hidden, folder, err);
     }

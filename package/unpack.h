@@ -26,6 +26,6 @@
 enum err_code package_unpack(const char *archive,
                              const char *folder,
                              const struct package_limits *limits,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 #endif

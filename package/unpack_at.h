@@ -30,7 +30,7 @@ enum err_code unpack_open_place(int root,
                                 const char *path,
                                 struct path_list *made,
                                 struct place *place_out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 void unpack_place_close(struct place *place);
 
 #endif

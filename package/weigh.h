@@ -11,6 +11,6 @@
  * be done about them. */
 enum err_code weigh_check(const struct scan *scan,
                           const struct package_limits *limits,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 #endif

@@ -50,14 +50,14 @@ name=winnow-$version-linux-$machine
 tree=$folder/$name
 rm -rf "$tree"
 mkdir -p "$tree/lib"
-cp "$folder/build/winnow" "$folder/build/winnow-trial" LICENSE "$tree"
+cp "$folder/build/winnow" "$folder/build/winnow-trial" LICENSE CHANGELOG.md "$tree"
 cp -r packaging/completion examples "$tree"
 mkdir -p "$tree/share/winnow"
 cp -r packaging/pools packaging/kubernetes "$tree/share/winnow"
 
 # Libraries of the C library itself must be those of the system.
 needs() { "$triplet-readelf" -d "$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'; }
-on_first_use="libcurl.so.4 $(grep -o 'lib[a-z]*\.so\.[0-9]*' base/sys/lazy.def)"
+on_first_use=$(grep -o 'lib[a-z]*\.so\.[0-9]*' base/sys/lazy.def | grep -v '^libpq')
 todo="$(needs "$tree/winnow") $on_first_use"
 while [ -n "$todo" ]; do
     next=

@@ -13,10 +13,8 @@
  * endpoint: where the coordinator listens. address: "HOST" or "HOST:PORT" as others see
  * it; NULL: this machine's addresses and its name. ERR_INVALID: only this machine would
  * reach it, or `address` is none. */
-enum err_code addresses_find(const char *endpoint,
-                             const char *address,
-                             char **out,
-                             struct err *err) MUST_USE;
+enum err_code
+addresses_find(const char *endpoint, const char *address, char **out, struct err *err);
 
 /* ---- host.c: resolves host names in endpoints, because libzmq listens only on
  * addresses and interfaces, and connects to only one address family. */
@@ -28,7 +26,7 @@ char *host_name_of(const char *endpoint) MUST_USE;
  * names are kept. ERR_INVALID: the address cannot be listened on, or the name
  * unexpectedly resolves to one that only this machine can reach. */
 enum err_code
-host_listen_address(const char *endpoint, char **address_out, struct err *err) MUST_USE;
+host_listen_address(const char *endpoint, char **address_out, struct err *err);
 
 /* The endpoint to which other machines connect: a wildcard address is replaced by this
  * machine's name. Owned; returns NULL for NULL. */

@@ -34,12 +34,9 @@ void bundle_write_frame(FILE *file, const uint8_t *data, size_t len);
 void bundle_write_end(FILE *file);
 
 /* ERR_CORRUPT: not a bundle, or one of another home. ERR_IO: it cannot be read now. */
-enum err_code
-bundle_read_header(FILE *file, const char *home_id, struct err *err) MUST_USE;
+enum err_code bundle_read_header(FILE *file, const char *home_id, struct err *err);
 /* The next frame, owned; NULL at the end. ERR_CORRUPT: truncated or changed. */
-enum err_code bundle_read_frame(FILE *file,
-                                uint8_t **data_out,
-                                size_t *len_out,
-                                struct err *err) MUST_USE;
+enum err_code
+bundle_read_frame(FILE *file, uint8_t **data_out, size_t *len_out, struct err *err);
 
 #endif

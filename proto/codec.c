@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "proto/codec_wire.h"
 
 #include <string.h>
@@ -138,16 +139,12 @@ static void *decoder_alloc(void *data, size_t size)
     }
     void *p = decoder->block + decoder->block_used;
     size_t rounded = (size + DECODE_ALIGN - 1) / DECODE_ALIGN * DECODE_ALIGN;
-    decoder->block_used += rounded < left ? rounded : left;
+    decoder->block_used += MIN_OF(rounded, left);
     return p;
 }
 
 /* Everything is freed together, by the next decode. */
-static void decoder_free(void *data, void *p)
-{
-    UNUSED(data);
-    UNUSED(p);
-}
+static void decoder_free(void *, void *) {}
 
 struct codec_decoder *codec_decoder_create(unsigned from)
 {

@@ -17,7 +17,7 @@
 
 /* A peer with the same major and a minor at most one away is understood. */
 #define CODEC_VERSION_MAJOR 1u
-#define CODEC_VERSION_MINOR 1u
+#define CODEC_VERSION_MINOR 2u
 #define CODEC_VERSION       (CODEC_VERSION_MAJOR << 16 | CODEC_VERSION_MINOR)
 
 /* MSG_HELLO, MSG_REPORT, … in the order of messages.def. */
@@ -76,7 +76,7 @@ const char *msg_name(enum msg_type type);
 enum err_code codec_pack(const Winnow__Envelope *env,
                          uint8_t **data_out,
                          size_t *len_out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* Packed size of env in bytes, for senders that fill a message up to its limit. */
 size_t codec_packed_size(const Winnow__Envelope *env);
@@ -107,6 +107,6 @@ enum err_code codec_decode(struct codec_decoder *decoder,
                            const uint8_t *data,
                            size_t len,
                            struct codec_message *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 #endif

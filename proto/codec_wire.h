@@ -43,7 +43,7 @@ bool wire_text_is_valid(const uint8_t *bytes, size_t len);
 enum err_code wire_check(const ProtobufCMessageDescriptor *desc,
                          const uint8_t *bytes,
                          size_t len,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* Makes the texts of a packed message valid in place, so that no word of the system in
  * another encoding keeps a message from being heard. */

@@ -24,7 +24,7 @@ struct invite_request {
 enum err_code invite_create(const struct invite_request *request,
                             struct strbuf *out,
                             struct strbuf *note,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- invites.c: the join tokens of a home, with their expiry and use limits.
  *
@@ -47,8 +47,7 @@ struct invite {
 };
 
 /* Writes an invite, with an id derived from its key. Removes month-old expired ones. */
-enum err_code
-invites_add(const char *keys_dir, struct invite *invite, struct err *err) MUST_USE;
+enum err_code invites_add(const char *keys_dir, struct invite *invite, struct err *err);
 
 /* Finds the invite of a token's key, even an expired one, so that its holder can learn
  * why it is rejected. False: it is missing or corrupt. */
@@ -69,7 +68,7 @@ enum err_code invites_admit(const char *keys_dir,
                             const struct invite_applicant *applicant,
                             int64_t now_ms,
                             char name_out[NAME_BYTES_MAX + 1],
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- join_token.c: a token that lets an agent on another machine join: the
  * coordinator's addresses, its public key, and a secret. Pure, except that
@@ -90,14 +89,14 @@ struct join_token {
 enum err_code join_token_make(const char *coordinator_key,
                               const char *addresses,
                               struct join_token *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* The word; owned. */
 char *join_token_print(const struct join_token *token) MUST_USE;
 
 /* ERR_INVALID says whether it is cut, mistyped or something else. */
 enum err_code
-join_token_parse(struct str text, struct join_token *out, struct err *err) MUST_USE;
+join_token_parse(struct str text, struct join_token *out, struct err *err);
 
 /* The keys with which a client connects, without a name. Wipe with keys_wipe_agent. */
 void join_token_keys(const struct join_token *token, struct keys_agent *out);

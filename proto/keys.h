@@ -34,19 +34,16 @@ struct keys_agent {
 
 /* ERR_INVALID unless name is [A-Za-z0-9][A-Za-z0-9._-]*, at most NAME_BYTES_MAX long
  * and not `coordinator`. */
-enum err_code keys_name_check(const char *name, struct err *err) MUST_USE;
+enum err_code keys_name_check(const char *name, struct err *err);
 
 /* Makes the coordinator's pair in folder `dir` (HOME/keys; made if absent, 0700) unless
  * it is there, then, if name is not NULL, the pair of agent `name`. Never overwrites:
  * ERR_EXISTS names the file. */
-enum err_code
-keys_generate(const char *dir, const char *name, struct err *err) MUST_USE;
+enum err_code keys_generate(const char *dir, const char *name, struct err *err);
 
 /* The same for a key that belongs to a user; "" for none. */
-enum err_code keys_generate_for(const char *dir,
-                                const char *name,
-                                const char *user,
-                                struct err *err) MUST_USE;
+enum err_code
+keys_generate_for(const char *dir, const char *name, const char *user, struct err *err);
 
 /* Whether dir holds a coordinator's key, so that `--listen` can use it. */
 bool keys_have_coordinator(const char *dir);
@@ -54,23 +51,21 @@ bool keys_have_coordinator(const char *dir);
 /* Reads DIR/coordinator.key. A file that others may read is ERR_DENIED with the chmod
  * line that mends it; a malformed one is ERR_CORRUPT. *out is for keys_wipe_coordinator
  * when no longer needed. */
-enum err_code keys_load_coordinator(const char *dir,
-                                    struct keys_coordinator *out,
-                                    struct err *err) MUST_USE;
+enum err_code
+keys_load_coordinator(const char *dir, struct keys_coordinator *out, struct err *err);
 /* Reads an agent's NAME.key at `path`, with the same checks. */
 enum err_code
-keys_load_agent(const char *path, struct keys_agent *out, struct err *err) MUST_USE;
+keys_load_agent(const char *path, struct keys_agent *out, struct err *err);
 
 /* Writes such a file, 0600, under a comment. */
 enum err_code keys_save_agent(const char *path,
                               const char *comment,
                               const struct keys_agent *keys,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* A new pair for an agent without a name. */
-enum err_code keys_make_agent(const char *coordinator_key,
-                              struct keys_agent *out,
-                              struct err *err) MUST_USE;
+enum err_code
+keys_make_agent(const char *coordinator_key, struct keys_agent *out, struct err *err);
 
 /* ---- keys whose holders made them (proto/invites.c) ---- */
 
@@ -91,7 +86,7 @@ enum err_code keys_admit(const char *dir,
                          const char *name,
                          const char *user,
                          const char *public_key,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* Whether agents/NAME.pub was deleted or no longer holds that key. A file that cannot
  * be read for the moment revokes nothing. */

@@ -187,7 +187,7 @@ static void refresh(struct keys_allow *allow, const char *public_key)
     if (same && (allow->settled || (known != NULL && is_still_there(allow, known)))) {
         return;
     }
-    struct timespec now = { 0 };
+    struct timespec now = {};
     clock_gettime(CLOCK_REALTIME, &now);
     allow->settled = now.tv_sec - st.st_mtim.tv_sec > SETTLE_SECONDS;
     allow->mtime = st.st_mtim;

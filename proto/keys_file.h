@@ -20,16 +20,14 @@ struct keys_file {
 /* Reads and checks every line. `secret`: the file must be readable by its owner only,
  * else ERR_DENIED with the chmod line. ERR_CORRUPT names file and line. *out is for
  * keys_file_wipe. */
-enum err_code keys_file_read(const char *path,
-                             bool secret,
-                             struct keys_file *out,
-                             struct err *err) MUST_USE;
+enum err_code
+keys_file_read(const char *path, bool secret, struct keys_file *out, struct err *err);
 /* Writes what is not "", under a comment line, atomically; mode 0600 if it holds a
  * secret, else 0644. */
 enum err_code keys_file_write(const char *path,
                               const char *comment,
                               const struct keys_file *file,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 void keys_file_wipe(struct keys_file *file);
 
 #endif

@@ -100,7 +100,7 @@ struct transport {
  * wait for `drained`, or give the peer up. ERR_NOTFOUND: no such peer (any more).
  * ERR_TOOBIG: above MESSAGE_BYTES_MAX. */
 enum err_code
-transport_send(struct transport *t, uint64_t peer, uint8_t *data, size_t len) MUST_USE;
+transport_send(struct transport *t, uint64_t peer, uint8_t *data, size_t len);
 
 /* Bytes waiting in the peer's backlog; 0 for an unknown peer. */
 size_t transport_backlog(const struct transport *t, uint64_t peer);

@@ -169,9 +169,8 @@ static size_t loop_backlog(const struct transport *t, uint64_t peer)
     return end == NULL || end->other == NULL ? 0 : end->other->in.bytes;
 }
 
-static const char *loop_endpoint(const struct transport *t)
+static const char *loop_endpoint(const struct transport *)
 {
-    UNUSED(t);
     return "loop";
 }
 

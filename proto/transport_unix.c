@@ -17,6 +17,7 @@
 #include <uv.h>
 
 #include "base/map.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 
 #define HEAD_BYTES sizeof(uint32_t)
@@ -138,7 +139,7 @@ static void reserve_buffer(struct unix_end *end, size_t wanted)
     if (wanted <= end->room_cap && !is_waste) {
         return;
     }
-    end->room_cap = wanted > ROOM_BYTES ? wanted : ROOM_BYTES;
+    end->room_cap = MAX_OF(wanted, ROOM_BYTES);
     char *room = mem_alloc(end->room_cap);
     if (end->room_len > 0) {
         memcpy(room, end->room, end->room_len);
@@ -173,19 +174,17 @@ static void take_frames(struct unix_end *end)
     reserve_buffer(end, wanted);
 }
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *handle, size_t, uv_buf_t *buf)
 {
     struct unix_end *end = handle->data;
-    UNUSED(suggested);
     reserve_buffer(end, HEAD_BYTES);
     buf->base = end->room + end->room_len;
     buf->len = end->room_cap - end->room_len;
 }
 
-static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
+static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *)
 {
     struct unix_end *end = stream->data;
-    UNUSED(buf);
     if (n < 0) {
         end_lost(end);
     } else if (n > 0) {
@@ -228,7 +227,7 @@ static void queue_write(struct unix_end *end, uint8_t *data, size_t len, size_t 
     struct late *late = mem_alloc(sizeof *late);
     *late =
         (struct late){ .end = end, .data = data, .len = len, .head = (uint32_t)len };
-    size_t of_head = done < HEAD_BYTES ? done : HEAD_BYTES;
+    size_t of_head = MIN_OF(done, HEAD_BYTES);
     size_t of_data = done - of_head;
     uv_buf_t bufs[] = {
         uv_buf_init((char *)&late->head + of_head, (unsigned)(HEAD_BYTES - of_head)),
@@ -312,11 +311,10 @@ static void on_linger(uv_timer_t *timer)
 }
 
 /* The last frame is out. */
-static void on_shutdown(uv_shutdown_t *req, int status)
+static void on_shutdown(uv_shutdown_t *req, int)
 {
     struct unix_end *end = container_of(req, struct unix_end, goodbye);
     struct unix_transport *unix_socket = end->owner;
-    UNUSED(status);
     end_close(end);
     size_t pos = 0;
     void *other = NULL;
@@ -416,7 +414,7 @@ static bool admits(struct unix_end *end)
 /* A new socket has room for that. */
 static void greet(struct unix_end *end)
 {
-    char nothing[HEAD_BYTES] = { 0 };
+    char nothing[HEAD_BYTES] = {};
     uv_os_fd_t fd = -1;
     if (uv_fileno((uv_handle_t *)&end->pipe, &fd) != 0
         || send(fd, nothing, sizeof nothing, MSG_NOSIGNAL) != (ssize_t)sizeof nothing) {

@@ -28,12 +28,12 @@ struct transport_unix_config {
  * ERR_EXISTS: the name is taken. */
 enum err_code transport_unix_listen(const struct transport_unix_config *config,
                                     struct transport **out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* ERR_CLOSED: no process of that user listens under that name. When the server exits,
  * the client gets peer_down and does not reconnect. */
 enum err_code transport_unix_connect(const struct transport_unix_config *config,
                                      struct transport **out,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 
 #endif

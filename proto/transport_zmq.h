@@ -16,9 +16,8 @@ struct uv_loop_s;
 struct zmq_hub;
 
 /* loop outlives the hub and everything made from it. */
-enum err_code zmq_hub_create(struct uv_loop_s *loop,
-                             struct zmq_hub **hub_out,
-                             struct err *err) MUST_USE;
+enum err_code
+zmq_hub_create(struct uv_loop_s *loop, struct zmq_hub **hub_out, struct err *err);
 /* Drops the caller's reference; each transport holds one too. The last one closes the
  * context, which needs the loop to run until it has no more handles. NULL allowed. */
 void zmq_hub_unref(struct zmq_hub *hub);
@@ -49,12 +48,12 @@ struct transport_zmq_config {
  * server on TCP). */
 enum err_code transport_zmq_listen(const struct transport_zmq_config *config,
                                    struct transport **t_out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* Connects in the background and again whenever the connection is lost, within 200 ms
  * of the server's return; after a refused key only every 5 s. */
 enum err_code transport_zmq_connect(const struct transport_zmq_config *config,
                                     struct transport **t_out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 #endif

@@ -15,7 +15,7 @@
 /* A new pair. ERR_UNSUPPORTED when this libzmq has no CURVE. */
 enum err_code zmq_curve_new_pair(char public_key[KEYS_TEXT_SIZE],
                                  char secret_key[KEYS_TEXT_SIZE],
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Whether text (NUL-terminated) is one key in Z85. */
 bool zmq_curve_text_is_key(const char *text);
 /* Whether the two texts are a pair. */

@@ -41,7 +41,7 @@ enum err_code zmq_end_open(struct zmq_end *end,
                            const struct transport_zmq_config *config,
                            int type,
                            int events,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* What the loop calls; ctx of all is the end. */
 struct zmq_end_hooks {
@@ -50,9 +50,8 @@ struct zmq_end_hooks {
     bool (*before_wait)(void *ctx, bool drained);
 };
 /* Starts both watchers. */
-enum err_code zmq_end_watch(struct zmq_end *end,
-                            const struct zmq_end_hooks *hooks,
-                            struct err *err) MUST_USE;
+enum err_code
+zmq_end_watch(struct zmq_end *end, const struct zmq_end_hooks *hooks, struct err *err);
 
 /* Closes what zmq_end_open and zmq_end_watch opened; destroy is called when the last
  * handle is closed, then the owner's `closed`. Further handles of the implementation
@@ -62,7 +61,7 @@ void zmq_end_handle_closed(struct zmq_end *end);
 
 /* "<what> '<endpoint>': <text of errno>"; ERR_INVALID for malformed endpoints. */
 enum err_code
-zmq_end_fail(const struct zmq_end *end, const char *what, struct err *err) MUST_USE;
+zmq_end_fail(const struct zmq_end *end, const char *what, struct err *err);
 
 /* vtable entry shared by both kinds. */
 const char *zmq_end_endpoint(const struct transport *t);

@@ -14,10 +14,8 @@
 struct zmq_hub *zmq_hub_ref(struct zmq_hub *hub) MUST_USE;
 uv_loop_t *zmq_hub_loop(const struct zmq_hub *hub);
 /* A new socket of the hub's context, for zmq_close. */
-enum err_code zmq_hub_socket(struct zmq_hub *hub,
-                             int type,
-                             void **socket_out,
-                             struct err *err) MUST_USE;
+enum err_code
+zmq_hub_socket(struct zmq_hub *hub, int type, void **socket_out, struct err *err);
 
 /* Sets an option; a failure is a bug of ours (unknown option, wrong size). */
 void zmq_set_int(void *socket, int option, int value);

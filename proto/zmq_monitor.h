@@ -17,11 +17,8 @@ struct zmq_event {
 };
 
 /* Opens a socket that receives the events (a mask of ZMQ_EVENT_*) of `socket`. */
-enum err_code zmq_monitor_open(struct zmq_hub *hub,
-                               void *socket,
-                               int events,
-                               void **monitor_out,
-                               struct err *err) MUST_USE;
+enum err_code zmq_monitor_open(
+    struct zmq_hub *hub, void *socket, int events, void **monitor_out, struct err *err);
 /* Takes the next event without blocking; false when there is none. */
 bool zmq_monitor_next(void *monitor, struct zmq_event *event_out);
 /* Ends it; call before closing `socket`. monitor may be NULL. */

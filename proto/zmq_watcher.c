@@ -63,11 +63,9 @@ static void drain(struct zmq_watcher *watcher)
     }
 }
 
-static void on_poll(uv_poll_t *poll, int status, int events)
+static void on_poll(uv_poll_t *poll, int, int)
 {
     struct zmq_watcher *watcher = poll->data;
-    UNUSED(status);
-    UNUSED(events);
     /* The edge has come; a swallowed one later is to be noticed fast again. */
     watcher->retry_ms = RETRY_MS_MIN;
     uv_timer_stop(&watcher->retry);

@@ -41,7 +41,7 @@ struct zmq_watcher {
 enum err_code zmq_watcher_start(struct zmq_watcher *watcher,
                                 uv_loop_t *loop,
                                 void *socket,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* Call after every send on the socket, and after connecting or disconnecting it: that
  * may have swallowed an edge. */

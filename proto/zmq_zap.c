@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "base/sys/clock.h"
@@ -82,8 +83,7 @@ static bool request_next(void *socket, struct zap_request *request)
             return false;
         }
         if (keep) {
-            request->len[request->frames] =
-                (size_t)n < ZAP_FRAME_BYTES ? (size_t)n : ZAP_FRAME_BYTES;
+            request->len[request->frames] = MIN_OF((size_t)n, ZAP_FRAME_BYTES);
         }
         request->frames++;
         size_t size = sizeof more;
@@ -134,8 +134,8 @@ static bool is_full(rlim_t *limit_out)
     }
     *limit_out = limit.rlim_cur;
     rlim_t spare = limit.rlim_cur / 16;
-    spare = spare < FILES_FREE_MIN ? FILES_FREE_MIN : spare;
-    spare = spare > FILES_FREE_MAX ? FILES_FREE_MAX : spare;
+    spare = MAX_OF(FILES_FREE_MIN, spare);
+    spare = MIN_OF(FILES_FREE_MAX, spare);
     return none || (next >= 0 && (rlim_t)next + spare >= limit.rlim_cur);
 }
 

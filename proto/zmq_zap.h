@@ -46,7 +46,7 @@ struct zmq_zap_config {
  * handler a hub: ERR_EXISTS. */
 enum err_code zmq_zap_create(const struct zmq_zap_config *config,
                              struct zmq_zap **zap_out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* Stops at once (nobody is admitted any more); `closed` (not NULL) is called from the
  * loop when its memory is gone. */
 void zmq_zap_close(struct zmq_zap *zap, void (*closed)(void *ctx), void *ctx);

@@ -9,14 +9,20 @@
  * Its value there is compared with those of the trials that were there before: it goes
  * on when it is among the best 1/eta, its own value counted; the first always goes on.
  * Hyperband deals the trials to brackets, by a hash of name and number, that differ in
- * `early`; each is compared within its bracket only. */
+ * `early`; each is compared within its bracket only.
+ *
+ * `halving` has two rungs at shares of each trial's own length, because a learning
+ * rate's schedule scales with that. Its samplers learn from the stopped trials too. */
 #include <math.h>
 #include <stdio.h>
+#include <zlib.h>
 
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
+#include "core/spec/space.h"
 #include "pruners/pruners.h"
 
 enum {
@@ -54,10 +60,18 @@ struct race {
     uint16_t bracket;
     bool promotes;       /* who is stopped may go on later */
     bool counts_reports; /* the steps above are numbers of reports */
+    bool is_halving;     /* the rungs are HALVING_SHARES of `max`, and a tie stops */
 };
+
+static const double HALVING_SHARES[] = { 0.12, 0.36 };
 
 static double rung_step(const struct race *race, uint16_t number)
 {
+    if (race->is_halving) {
+        return number < ARRAY_LEN(HALVING_SHARES)
+                   ? fmax(1, nearbyint(HALVING_SHARES[number] * race->max))
+                   : HUGE_VAL;
+    }
     return race->min * pow(race->eta, race->early + number);
 }
 
@@ -98,7 +112,7 @@ static double kth_ranked(const struct rung *rung, const double *own, size_t k)
         return above;
     }
     double below = k > 0 ? ranking_kth(&rung->losses, k - 1) : -HUGE_VAL;
-    return *own > below ? *own : below;
+    return MAX_OF(*own, below);
 }
 
 /* Both 0 and -0 are among them. */
@@ -131,6 +145,10 @@ static bool passes(const struct race *race,
     if (best == 0) { /* nobody does yet */
         verdict->threshold = (double)NAN;
         return false;
+    }
+    if (race->is_halving && best <= reached(rung)) {
+        verdict->threshold = kth_least(rung, nullptr, best - 1);
+        return value < verdict->threshold;
     }
     verdict->threshold = kth_least(rung, &value, best - 1);
     return value <= verdict->threshold;
@@ -384,8 +402,7 @@ static size_t asha_rungs(const struct stop_rule *rule,
     int64_t share = longest / AUTO_SHARE;
     double length = (double)share;
     struct race race = { .min = values[ASHA_MIN] > 0 ? values[ASHA_MIN]
-                                : length > 1         ? length
-                                                     : 1,
+                                                     : MAX_OF(length, 1),
                          .max = values[ASHA_MAX],
                          .eta = values[ASHA_ETA],
                          .early = values[ASHA_EARLY] };
@@ -430,6 +447,75 @@ const struct pruner_ops pruner_asha = {
     .passes = asha_passes,
 };
 
+/* ---- halving ---- */
+
+static const struct option_def halving_options[] = {
+    { .name = "max",
+      .kind = OPTION_INT,
+      .preset = -HUGE_VAL,
+      .low = -HUGE_VAL,
+      .high = STEP_MAX,
+      .summary = "steps of a full trial, or the parameter that sets them; required" },
+};
+
+static struct race halving_race(double length)
+{
+    return (struct race){ .max = length, .eta = 3, .is_halving = true };
+}
+
+/* NaN: unknown. */
+static double own_length(const struct prune_view *view)
+{
+    if (view->rule->length == nullptr) {
+        return view->rule->options[0];
+    }
+    if (view->length > 0) {
+        return (double)view->length;
+    }
+    int32_t at = space_find_all(view->space, view->rule->length);
+    AUTO_FREE double *x = mem_alloc_array(view->space->len + 1, sizeof *x);
+    double length = (double)NAN;
+    if (at < 0 || !view->point_of(view->points, view->trial, x)) {
+        return length;
+    }
+    double v = space_at(view->space, (size_t)at, x);
+    return value_number(space_value(view->space, (size_t)at, v), &length) ? length
+                                                                          : (double)NAN;
+}
+
+static void halving_decide(const struct prune_view *view, struct prune_verdict *verdict)
+{
+    struct race race = halving_race(own_length(view));
+    if ((double)view->newest < race.max) {
+        run(view, &race, verdict);
+        verdict->has_forecast = verdict->stop && isfinite(verdict->value);
+        verdict->forecast = verdict->value;
+    }
+}
+
+static size_t halving_rungs(const struct stop_rule *rule,
+                            uint16_t bracket,
+                            int64_t longest,
+                            int64_t *steps_out,
+                            size_t max)
+{
+    struct race race =
+        halving_race(rule->length != nullptr ? (double)longest : rule->options[0]);
+    return bracket == 0 ? race_steps(&race, (double)longest, steps_out, max) : 0;
+}
+
+/* It has no limits for agents, which would not record the forecast. */
+const struct pruner_ops pruner_halving = {
+    .name = PRUNER_HALVING,
+    .summary =
+        "for short budgets: the best third continues at 12 % and 36 % of a trial",
+    .options = halving_options,
+    .options_len = ARRAY_LEN(halving_options),
+    .has_length = true,
+    .decide = halving_decide,
+    .rungs = halving_rungs,
+};
+
 /* ---- hyperband ---- */
 
 static const struct option_def hyperband_options[] = {
@@ -465,19 +551,6 @@ static enum err_code hyperband_check(const double *values, struct err *err)
                : err_set(err, ERR_INVALID, "'min' must not be above 'max'");
 }
 
-/* CRC-32 as zlib has it. */
-static uint32_t crc32_of(const char *text)
-{
-    uint32_t crc = 0xffffffffu;
-    for (; *text != '\0'; text++) {
-        crc ^= (unsigned char)*text;
-        for (int bit = 0; bit < 8; bit++) {
-            crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0xedb88320u : 0);
-        }
-    }
-    return ~crc;
-}
-
 static uint32_t bracket_count(const double *values, double max)
 {
     double count = floor(log(max / values[HB_MIN]) / log(values[HB_ETA])) + 1;
@@ -501,7 +574,7 @@ static uint32_t bracket_of(const struct prune_view *view, double eta, uint32_t c
     int len = snprintf(text, sizeof text, "%s_%u", view->sweep, view->trial);
     ASSERT(len > 0 && (size_t)len < sizeof text);
     ASSERT(total > 0);
-    uint64_t place = crc32_of(text) % total;
+    uint64_t place = crc32(0, (const Bytef *)text, (uInt)len) % total;
     uint32_t b = 0;
     while (place >= bracket_share(eta, count, b)) {
         place -= bracket_share(eta, count, b++);

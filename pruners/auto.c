@@ -54,10 +54,9 @@ enum {
 #define EARLY 0.2
 #define LATE  0.7
 /* Shares of the trials at a rung. */
-#define KEEP               0.3
-#define KEEP_MOST          0.45
-#define PREVIOUS_KEEP_MOST 0.6  /* before SWEEP_RULES 3, which added crossing */
-#define MARGIN             0.05 /* worse than the best finished trials, and still good */
+#define KEEP      0.3
+#define KEEP_MOST 0.45
+#define MARGIN    0.05 /* worse than the best finished trials, and still good */
 /* The relative gain of slow starters at which every trial passes. */
 #define CROSSING_GAIN 0.01
 /* Share of all trials. */
@@ -102,8 +101,7 @@ static double length_of(const struct prune_view *view)
 }
 
 /* The loss at that step, on the line between the reports around it. */
-static double
-loss_at(const struct prune_view *view, const struct curve *curve, double step)
+static double loss_at(const struct curve *curve, double step)
 {
     size_t low = 0;
     size_t high = curve->len - 1;
@@ -111,7 +109,7 @@ loss_at(const struct prune_view *view, const struct curve *curve, double step)
         return curve->losses[0];
     }
     if (step >= (double)curve->steps[high]) {
-        return curve_recent_best(curve, high, auto_lookback(view));
+        return curve_recent_best(curve, high, AUTO_LOOKBACK);
     }
     while (high - low > 1) {
         size_t middle = low + (high - low) / 2;
@@ -123,8 +121,8 @@ loss_at(const struct prune_view *view, const struct curve *curve, double step)
     }
     double from = (double)curve->steps[low];
     double share = (step - from) / ((double)curve->steps[high] - from);
-    double before = curve_recent_best(curve, low, auto_lookback(view));
-    double after = curve_recent_best(curve, high, auto_lookback(view));
+    double before = curve_recent_best(curve, low, AUTO_LOOKBACK);
+    double after = curve_recent_best(curve, high, AUTO_LOOKBACK);
     return before + share * (after - before);
 }
 
@@ -135,7 +133,7 @@ static bool uses_forecast(const struct prune_view *view)
     const struct curve *first = view->finished_len > 0 ? view->finished[0] : NULL;
     bool starts_late = first != NULL && first->len > SETTLED
                        && (double)first->steps[0] > EARLY * last_step(first);
-    return view->space != NULL && (view->sampler_learns || starts_late);
+    return view->sampler_learns || starts_late;
 }
 
 /* True for the same trials whatever happens. */
@@ -182,7 +180,7 @@ static bool enter(const struct prune_view *view, struct prune_verdict *verdict)
         const struct rung *rung = rung_table_find(view->rungs, key);
         bool known = rung != NULL && rung_has(rung, view->trial);
         if (!known && verdict->reached_len < PRUNE_RUNGS_MAX) {
-            double loss = loss_at(view, own, ldexp(1, number));
+            double loss = loss_at(own, ldexp(1, number));
             verdict->reached[verdict->reached_len++] =
                 (struct prune_rung){ .key = key,
                                      .loss = isnan(loss) ? HUGE_VAL : loss };
@@ -219,7 +217,7 @@ static bool was_behind(const struct rung *rung, uint32_t trial)
  * Returns the last rung that it reached, or -1 for any other trial. */
 static int dropped_at(const struct prune_view *view, uint32_t trial)
 {
-    if (view->sweep_rules < 7 || view->finished_len == 0 || has_finished(view, trial)) {
+    if (view->like_optuna || view->finished_len == 0 || has_finished(view, trial)) {
         return -1;
     }
     int last = rung_below((int64_t)last_step(view->finished[0]));
@@ -311,7 +309,7 @@ static double share_of_best(const struct prune_view *view,
         if (last_step(view->finished[best]) < LIFE * step) {
             continue;
         }
-        double there = loss_at(view, view->finished[best], step);
+        double there = loss_at(view->finished[best], step);
         size_t better = 0;
         for (size_t i = 0; i < field->len; i++) {
             better += field->losses[i] < there ? 1u : 0u;
@@ -346,7 +344,7 @@ static double gain_of_slow(const struct prune_view *view, uint16_t number)
         if (last_step(view->finished[i]) < LIFE * step || !isfinite(result)) {
             continue;
         }
-        if (loss_at(view, view->finished[i], step) <= middle) {
+        if (loss_at(view->finished[i], step) <= middle) {
             fast[fast_len++] = result;
         } else {
             slow[slow_len++] = result;
@@ -383,13 +381,12 @@ share_for_crossing(const struct prune_view *view, double step, double length)
 static void
 look_back(const struct prune_view *view, struct prune_field *field, double step)
 {
-    bool previous = view->space == NULL;
     field->length = length_of(view);
     if (step >= FIRST * field->length && step <= EARLY * field->length) {
-        field->share = fmin(fmax(share_of_best(view, field, step) + MARGIN, KEEP),
-                            previous ? PREVIOUS_KEEP_MOST : KEEP_MOST);
+        field->share =
+            fmin(fmax(share_of_best(view, field, step) + MARGIN, KEEP), KEEP_MOST);
     }
-    if (!previous && step <= LATE * field->length) {
+    if (step <= LATE * field->length) {
         field->share =
             fmax(field->share, share_for_crossing(view, step, field->length));
     }
@@ -464,8 +461,7 @@ static void decide(const struct prune_view *view, struct prune_verdict *verdict)
     if (isnan(curve_last(view->own))) {
         return; /* what is not a number ends the trial without us */
     }
-    bool is_first_round =
-        view->sweep_rules >= 6 && view->finished_len < AUTO_FINISHED_MIN;
+    bool is_first_round = view->finished_len < AUTO_FINISHED_MIN;
     bool forecasts = uses_forecast(view);
     bool entered = (is_first_round || !forecasts) && enter(view, verdict);
     if (!is_explorer(view) && forecasts) {
@@ -519,7 +515,7 @@ limits(const struct prune_view *view, struct limit *limits_out, size_t max)
     if (uses_forecast(view)) {
         return 0; /* a forecast needs the other trials */
     }
-    struct prune_memo mine = { .fields = { 0 } };
+    struct prune_memo mine = { .fields = {} };
     struct prune_memo *memo = view->memo != NULL ? view->memo : &mine;
     const struct curve *own = view->own;
     size_t len = 0;
@@ -536,7 +532,7 @@ limits(const struct prune_view *view, struct limit *limits_out, size_t max)
         if (loss < HUGE_VAL) {
             limits_out[len] =
                 pruner_rung_limit(view, number, (int64_t)1 << number, loss);
-            limits_out[len++].reports = auto_lookback(view);
+            limits_out[len++].reports = AUTO_LOOKBACK;
         }
     }
     prune_memo_fini(&mine);

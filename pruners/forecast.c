@@ -13,6 +13,7 @@
 
 #include "base/cholesky.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "pruners/pruners.h"
 
@@ -69,7 +70,7 @@ static bool is_look(size_t reports)
 /* The mean of the last eighth of so many reports, or of all if the curve is shorter. */
 static double level_at(const struct curve *curve, size_t reports, size_t lookback)
 {
-    size_t end = reports < curve->len ? reports : curve->len;
+    size_t end = MIN_OF(reports, curve->len);
     size_t len = 1 + end / 8;
     double mean = 0;
     for (size_t i = end - len; i < end; i++) {
@@ -274,11 +275,11 @@ static double best_plausible(const struct peers *peers,
                              double *worst_out)
 {
     size_t reports = view->own->len;
-    double own = level_at(view->own, reports, auto_lookback(view));
+    double own = level_at(view->own, reports, AUTO_LOOKBACK);
     double best = HUGE_VAL;
     *worst_out = -HUGE_VAL;
     for (size_t i = 0; i < peers->len; i++) {
-        double level = level_at(peers->curves[i], reports, auto_lookback(view));
+        double level = level_at(peers->curves[i], reports, AUTO_LOOKBACK);
         best = fmin(best, peers->losses[i] + fmax(0, own - level));
         *worst_out = fmax(*worst_out, level);
     }
@@ -291,7 +292,7 @@ static void bound_forecast(const struct peers *peers,
 {
     double worst_level = 0;
     double plausible = best_plausible(peers, view, &worst_level);
-    if (level_at(view->own, view->own->len, auto_lookback(view)) > worst_level) {
+    if (level_at(view->own, view->own->len, AUTO_LOOKBACK) > worst_level) {
         verdict->threshold = worst_level;
     } else {
         /* The curves may be of another metric than the results. */
@@ -321,7 +322,7 @@ void forecast_decide(const struct prune_view *view, struct prune_verdict *verdic
         || has_new_choice(&peers, view->space)) {
         return;
     }
-    describe(&peers, view->own, auto_lookback(view));
+    describe(&peers, view->own, AUTO_LOOKBACK);
     struct score score = predict(&peers);
     verdict->value = view->own->losses[view->own->len - 1];
     verdict->compared = (uint32_t)peers.len;
@@ -330,7 +331,7 @@ void forecast_decide(const struct prune_view *view, struct prune_verdict *verdic
     verdict->stop = score.mean - DEVIATIONS * score.deviation > target
                     && worst >= loss_at(&peers, target);
     verdict->forecast = loss_at(&peers, score.mean);
-    if (verdict->stop && view->sweep_rules >= 6) {
+    if (verdict->stop) {
         bound_forecast(&peers, view, verdict);
     }
     if (worst <= verdict->forecast) { /* the trial has already reported that result */

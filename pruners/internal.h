@@ -14,10 +14,7 @@
 
 /* `auto` replaces each report by the best of it and so many earlier ones, so that a
  * spike does not decide. */
-static inline uint32_t auto_lookback(const struct prune_view *view)
-{
-    return view->sweep_rules >= 5 ? 2 : 0;
-}
+#define AUTO_LOOKBACK 2u
 
 /* As pruner_ops.decide. A verdict to stop has the forecast. */
 void forecast_decide(const struct prune_view *view, struct prune_verdict *verdict);

@@ -24,11 +24,10 @@ static const struct option_def options[] = {
       .summary = "only a larger change counts as an improvement" },
 };
 
-/* Before SWEEP_RULES 7, as in Optuna, a trial had to get worse by more than min_delta.
- */
+/* In Optuna, a trial has to get worse by more than min_delta. */
 static bool must_improve(const struct prune_view *view)
 {
-    return view->sweep_rules >= 7;
+    return !view->like_optuna;
 }
 
 /* From the best earlier loss to the threshold. */

@@ -58,9 +58,8 @@ static size_t limits(const struct prune_view *view, struct limit *out, size_t ma
     return 1;
 }
 
-static bool promotes(const double *values)
+static bool promotes(const double *)
 {
-    UNUSED(values);
     return true;
 }
 

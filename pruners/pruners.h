@@ -21,6 +21,7 @@ extern const struct pruner_ops pruner_percentile;
 /* Successive halving without waiting; see asha.c. */
 extern const struct pruner_ops pruner_asha;
 extern const struct pruner_ops pruner_hyperband;
+extern const struct pruner_ops pruner_halving;
 /* Whether the rule is `asha` with `unit: reports`. */
 bool asha_counts_reports(const struct stop_rule *rule);
 /* Fixed limits. */

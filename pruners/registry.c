@@ -9,7 +9,7 @@
 static const struct pruner_ops *const all[] = {
     &pruner_auto,      &pruner_median,    &pruner_percentile, &pruner_asha,
     &pruner_hyperband, &pruner_threshold, &pruner_patience,   &pruner_wilcoxon,
-    &pruner_any,       &pruner_pbt,
+    &pruner_any,       &pruner_pbt,       &pruner_halving,
 };
 
 const struct pruner_registry pruner_registry_all = { .ops = all,

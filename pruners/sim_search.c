@@ -53,9 +53,8 @@ bool sim_search_suggest(struct sim_search *search, double *x_out)
         .open = open,
         .open_len = open_len,
         .tried = sampler->allow_duplicates ? NULL : &search->tried,
-        .failures_teach = true,
     };
-    struct err err = { 0 };
+    struct err err = {};
     return sampler->ops->suggest(&request, x_out, &search->cursor, &err) == ERR_OK;
 }
 

@@ -19,7 +19,7 @@ void sim_curve_fini(struct sim_curve *curve)
     curve_fini(&curve->curve);
     mem_free(curve->seconds);
     mem_free(curve->x);
-    *curve = (struct sim_curve){ 0 };
+    *curve = (struct sim_curve){};
 }
 
 double sim_objective(const struct curve *curve, enum objective_read read, bool maximize)
@@ -99,7 +99,6 @@ static struct prune_view view_of(const struct replay *replay)
                                 .finished_losses = replay->finished_losses,
                                 .finished_len = replay->finished_len,
                                 .rungs = &replay->rungs,
-                                .sweep_rules = SWEEP_RULES,
                                 .space = space,
                                 .sampler_learns =
                                     sampler != NULL && sampler->ops->learns,
@@ -215,6 +214,7 @@ static bool is_stopped(struct replay *replay, struct slot *slot)
     own.len = slot->reported;
     view.trial = slot->trial;
     view.own = &own;
+    view.length = own.steps[slot->record->curve.len - 1];
     view.newest = own.steps[own.len - 1];
     if (replay->request->rules->len == 0) {
         return false;
@@ -362,11 +362,9 @@ void simulate_source(const struct sim_request *request,
     sim_search_fini(&search);
 }
 
-static const struct sim_curve *
-start_from_table(void *ctx, uint32_t trial, const double *x)
+static const struct sim_curve *start_from_table(void *ctx, uint32_t, const double *x)
 {
     struct sim_table *table = ctx;
-    UNUSED(trial);
     return sim_table_take(table, x);
 }
 

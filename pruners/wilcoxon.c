@@ -87,7 +87,7 @@ struct ranks {
 /* d is sorted by size; equal sizes share their mean rank. */
 static struct ranks rank(const double *d, size_t len)
 {
-    struct ranks ranks = { 0 };
+    struct ranks ranks = {};
     for (size_t i = 0; i < len;) {
         size_t end = i;
         while (end < len && fabs(d[end]) == fabs(d[i])) {

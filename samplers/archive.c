@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "core/pareto.h"
 
@@ -25,7 +26,7 @@ double archive_missed(const struct history *history, size_t row)
     for (size_t k = 0; k < history->more.constraints; k++) {
         double one = history_missed(history, k, row);
         known = known && !isnan(one);
-        sum += one > 0 ? one : 0;
+        sum += MAX_OF(one, 0);
     }
     return known || sum > 0 ? sum : (double)NAN;
 }
@@ -124,7 +125,7 @@ archive_rows(const struct history *history, size_t rows, size_t *len_out)
     }
     struct archive *archive = *memo;
     if (rows < archive->seen) {
-        *archive = (struct archive){ 0 };
+        *archive = (struct archive){};
     }
     for (; archive->seen < rows; archive->seen++) {
         take(archive, history, archive->seen);

@@ -16,6 +16,7 @@
 #include "samplers/cells.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "core/spec/linear.h"
 #include "samplers/internal.h"
@@ -78,7 +79,7 @@ static void go_on(struct cells *cells, size_t i, uint64_t k)
     for (size_t behind = i + 1; behind < cells->space->len; behind++) {
         put(cells, behind, 0);
     }
-    cells->changed = i < cells->changed ? i : cells->changed;
+    cells->changed = MIN_OF(i, cells->changed);
 }
 
 /* The next value of parameter i, or of one before it. False: they are at their end. */
@@ -144,7 +145,7 @@ static void find_limits(struct cells *cells)
 {
     const struct space *space = cells->space;
     size_t len = 0;
-    for (size_t r = 0; r < space->relations_len && !space->old_rules; r++) {
+    for (size_t r = 0; r < space->relations_len; r++) {
         len += space->relations[r].len;
     }
     cells->limits = mem_alloc_array(len, sizeof *cells->limits);

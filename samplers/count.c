@@ -9,6 +9,7 @@
 
 #include "base/base.h"
 #include "base/map.h"
+#include "base/minmax.h"
 #include "core/spec/linear.h"
 
 #include <math.h>
@@ -83,7 +84,7 @@ static void count_init(struct count *self, const struct space *space)
             const struct linear_term *term = &relation->terms[k];
             const struct param *param = &space->params[term->param];
             size += fabs(term->by) * fmax(fabs(param->low), fabs(param->high));
-            self->last[r] = term->param > self->last[r] ? term->param : self->last[r];
+            self->last[r] = MAX_OF(term->param, self->last[r]);
         }
         self->part[r] = size > 0.0 ? size / PARTS : 1.0;
     }
@@ -145,8 +146,8 @@ static void extend(const struct count *self,
 
 static bool is_countable(const struct space *space)
 {
-    bool only = space->relations_len == space->forbids_len && !space->old_rules
-                && space->relations_len > 0 && space->relations_len <= RELATIONS_MAX;
+    bool only = space->relations_len == space->forbids_len && space->relations_len > 0
+                && space->relations_len <= RELATIONS_MAX;
     for (size_t i = 0; i < space->len; i++) {
         only = only && space->params[i].when == NULL && space_grid_len(space, i) != 0;
     }

@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "core/spec/logscale.h"
+#include "core/spec/prior.h"
 #include "samplers/cells.h"
 #include "samplers/relate.h"
 #include "samplers/walk.h"
@@ -163,10 +164,13 @@ static struct rng *streams_of(const struct space *space,
     return streams;
 }
 
-static void draw_raw(const struct space *space, struct rng *streams, double *x_out)
+static void
+draw_raw(const struct space *space, struct rng *streams, bool by_priors, double *x_out)
 {
     for (size_t i = 0; i < space->len; i++) {
-        x_out[i] = draw(space, i, &streams[i]);
+        x_out[i] = by_priors && prior_is_given(&space->params[i])
+                       ? prior_value(space, i, rng_uniform(&streams[i]))
+                       : draw(space, i, &streams[i]);
     }
     space_prune(space, x_out);
 }
@@ -181,6 +185,9 @@ static bool draw_point(const struct suggest_request *request,
 {
     const struct space *space = request->space;
     const bool related = relate_can(space);
+    const bool by_priors =
+        prior_in_space(space) && !request->ignores_priors
+        && !(purpose == RNG_STARTUP && fresh_is_unbiased(request->trial));
     /* No parameter has that name. */
     struct rng rng = rng_stream(request->seed, request->trial, STR_LIT(" "), purpose);
     size_t tried_max = is_searchable(space) ? TRIED_MAX : DRAWS_MAX;
@@ -188,8 +195,9 @@ static bool draw_point(const struct suggest_request *request,
     *tried_out = 0;
     *forbidden_out = 0;
     while (*tried_out < tried_max && *tried_out + *forbidden_out < most) {
-        draw_raw(space, streams, x_out);
-        if (related && !relate_draw(space, &rng, x_out)) {
+        draw_raw(space, streams, by_priors, x_out);
+        if (related && (!by_priors || *forbidden_out >= FRESH_PRIOR_REDRAWS)
+            && !relate_draw(space, &rng, x_out)) {
             ++*forbidden_out;
             return false;
         }
@@ -217,7 +225,7 @@ enum err_code fresh_point(const struct suggest_request *request,
     if (draw_point(request, streams, purpose, x_out, &tried, &forbidden)) {
         return ERR_OK;
     }
-    if (!space->old_rules && forbidden > tried && walk_point(request, purpose, x_out)) {
+    if (forbidden > tried && walk_point(request, purpose, x_out)) {
         return ERR_OK;
     }
     enum err_code code = search(request, purpose, x_out, err);
@@ -245,7 +253,7 @@ double fresh_allowed_share(const struct space *space, uint64_t seed)
     unsigned allowed = 0;
     while (drawn < SHARE_DRAWS_MIN
            || (allowed < SHARE_ALLOWED_MIN && drawn < SHARE_DRAWS_MAX)) {
-        draw_raw(space, streams, x);
+        draw_raw(space, streams, true, x);
         allowed += space_is_forbidden(space, x) ? 0 : 1;
         drawn++;
     }

@@ -16,16 +16,27 @@ double fresh_value(const struct space *space, size_t i, double u);
 /* A share, in [0, 1), at which fresh_value gives v, up to rounding. */
 double fresh_share(const struct space *space, size_t i, double v);
 
-/* Draws a point, each parameter from its own stream (seed, trial, name, purpose). Draws
- * again, from the same streams, what is forbidden or tried. Where draws only meet tried
- * points, or nothing allowed, a finite space of at most GRID_CELLS_MAX raw cells is
- * gone through from a random start on, so there the answer is exact; elsewhere the
- * number of draws is bounded. Where `forbid` rejects nearly all, walk.h finds a point.
+/* One in four of the first trials of a model ignores guesses and priors, which may be
+ * wrong. */
+static inline bool fresh_is_unbiased(uint32_t trial)
+{
+    return trial % 4 == 3;
+}
+
+/* Points that relations exclude are drawn again so many times before they are moved,
+ * which would lose a prior. */
+#define FRESH_PRIOR_REDRAWS 200
+
+/* Draws a point, each parameter from its prior and its own stream (seed, trial, name,
+ * purpose). Draws again, from the same streams, what is forbidden or tried. Where draws
+ * only meet tried points, or nothing allowed, a finite space of at most GRID_CELLS_MAX
+ * raw cells is gone through from a random start on, so there the answer is exact;
+ * elsewhere the number of draws is bounded. Where `forbid` rejects nearly all, walk.h
+ * finds a point.
  *
  * ERR_NOTFOUND: every allowed point was tried. ERR_INVALID: nothing was found that is
  * allowed; the message says which share `forbid` rejected and which was tried. x_out
  * (space->len doubles) may be written on failure too. */
-MUST_USE
 enum err_code fresh_point(const struct suggest_request *request,
                           enum rng_purpose purpose,
                           double *x_out,

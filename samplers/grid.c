@@ -7,6 +7,7 @@
 #include "samplers/samplers.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "samplers/cells.h"
 
 static enum err_code grid_check(const struct space *space, struct err *err)
@@ -22,7 +23,7 @@ static enum err_code grid_check(const struct space *space, struct err *err)
     if (end == UINT64_MAX) {
         return err_set(err, ERR_INVALID, "the grid has more than 2^64 cells");
     }
-    end = end < GRID_CELLS_MAX ? end : GRID_CELLS_MAX;
+    end = MIN_OF(end, GRID_CELLS_MAX);
     double *AUTO_FREE x = mem_alloc_array(space->len, sizeof *x);
     struct cells cells;
     cells_init(&cells, space, 0);

@@ -50,7 +50,7 @@ static void find_roots(const struct space *space, const double *x, uint32_t *par
         for (size_t k = 1; k < relation->len && is_active(relation, x); k++) {
             uint32_t a = root_of(parent, relation->terms[0].param);
             uint32_t b = root_of(parent, relation->terms[k].param);
-            parent[a > b ? a : b] = a < b ? a : b;
+            parent[MAX_OF(a, b)] = MIN_OF(a, b);
         }
     }
     for (size_t i = 0; i < space->len; i++) {
@@ -209,9 +209,9 @@ void joint_range(const struct joint *joint, size_t i, double *from_out, double *
         double bound =
             (relation->is - sum_without(joint, relation, i, &size)) / use->by;
         if (use->by > 0.0) {
-            *to_out = bound < *to_out ? bound : *to_out;
+            *to_out = MIN_OF(bound, *to_out);
         } else {
-            *from_out = bound > *from_out ? bound : *from_out;
+            *from_out = MAX_OF(bound, *from_out);
         }
     }
 }
@@ -305,8 +305,8 @@ static bool narrow(struct joint *joint, size_t i, double from, double to)
     }
     double much = 1e-9 * (param->high - param->low);
     bool changed = from > joint->low[i] + much || to < joint->high[i] - much;
-    joint->low[i] = from > joint->low[i] ? from : joint->low[i];
-    joint->high[i] = to < joint->high[i] ? to : joint->high[i];
+    joint->low[i] = MAX_OF(from, joint->low[i]);
+    joint->high[i] = MIN_OF(to, joint->high[i]);
     return changed;
 }
 
@@ -384,7 +384,7 @@ bool joint_assign(struct joint *joint, const double *wish, struct rng *rng)
             return false;
         }
         double low = joint->low[i];
-        double high = joint->high[i] > low ? joint->high[i] : low;
+        double high = MAX_OF(joint->high[i], low);
         double v = wish != NULL ? space_snap(joint->space, joint->params[i],
                                              clamp_f64(wish[i], low, high))
                                 : joint_value(joint, i, low, high, rng_uniform(rng));

@@ -10,7 +10,7 @@
 #include "samplers/samplers.h"
 
 #include "base/mem.h"
-#include "core/spec/space.h"
+#include "core/spec/prior.h"
 #include "samplers/fresh.h"
 #include "samplers/relate.h"
 #include "samplers/sobol.h"
@@ -57,6 +57,7 @@ struct sequence {
     const struct space *space;
     bool halton;
     bool scramble;
+    bool by_priors;
     uint64_t *keys;  /* of each dimension, owned */
     uint32_t *bases; /* of each dimension, owned; Halton only */
 };
@@ -72,6 +73,7 @@ static void sequence_init(struct sequence *sequence,
         .space = space,
         .halton = chosen[SEQUENCE] == HALTON,
         .scramble = chosen[SCRAMBLE] != 0,
+        .by_priors = prior_in_space(space) && !request->ignores_priors,
         .keys = mem_alloc_array(space->len, sizeof *sequence->keys),
         .bases = mem_alloc_array(space->len, sizeof *sequence->bases),
     };
@@ -98,7 +100,9 @@ static void sequence_point(const struct sequence *sequence, uint32_t index, doub
                                                 sequence->scramble, sequence->keys[i])
                                     : sobol_at(index, (uint32_t)i, sequence->scramble,
                                                sequence->keys[i]);
-        x[i] = fresh_value(sequence->space, i, u);
+        x[i] = sequence->by_priors && prior_is_given(&sequence->space->params[i])
+                   ? prior_value(sequence->space, i, u)
+                   : fresh_value(sequence->space, i, u);
     }
     space_prune(sequence->space, x);
 }
@@ -120,8 +124,8 @@ static bool find_point(const struct suggest_request *request,
     sequence_init(&sequence, request);
     for (size_t skip = 0; skip < most && *tried_out < TRIED_MAX && !found; skip++) {
         sequence_point(&sequence, (uint32_t)(*index)++, x_out);
-        bool related = skip < RELATED_SKIPS || !relate_can(space)
-                       || relate_draw(space, &rng, x_out);
+        bool related = skip < (sequence.by_priors ? FRESH_PRIOR_REDRAWS : RELATED_SKIPS)
+                       || !relate_can(space) || relate_draw(space, &rng, x_out);
         bool allowed = related && !space_is_forbidden(space, x_out);
         bool tried = allowed && suggest_is_tried(request, x_out);
         *tried_out += tried ? 1 : 0;

@@ -8,6 +8,7 @@
 #include "samplers/relate.h"
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "core/spec/linear.h"
 #include "core/spec/logscale.h"
 #include "samplers/fresh.h"
@@ -157,8 +158,8 @@ static void span_of(const struct walk *walk, size_t i, double *from_out, double 
             from = fmax(from, left / slope);
         }
     }
-    *from_out = from < 0.0 ? from : 0.0;
-    *to_out = to > 0.0 ? to : 0.0;
+    *from_out = MIN_OF(from, 0.0);
+    *to_out = MAX_OF(to, 0.0);
 }
 
 /* How likely the pivot's value is beside others: its scale says so. */
@@ -401,16 +402,14 @@ static void project(const struct joint *joint)
                 double by = relation->terms[k].by * range * range / squares;
                 double v =
                     joint->value[i] + (relation->equal || left < 0 ? left : 0) * by;
-                v = v < param->low ? param->low : v;
-                joint->value[i] = v > param->high ? param->high : v;
+                joint->value[i] = clamp_f64(v, param->low, param->high);
             }
         }
     }
 }
 
-static bool repair_joint(struct joint *joint, struct rng *rng)
+static bool repair_joint(struct joint *joint, struct rng *)
 {
-    UNUSED(rng);
     if (joint_holds(joint)) {
         return true;
     }
@@ -422,7 +421,7 @@ static bool repair_joint(struct joint *joint, struct rng *rng)
 
 bool relate_can(const struct space *space)
 {
-    return space->relations_len > 0 && !space->relations_steer && !space->old_rules;
+    return space->relations_len > 0 && !space->relations_steer;
 }
 
 static bool for_joints(const struct space *space,

@@ -8,8 +8,8 @@
 #include "core/spec/space.h"
 
 /* Whether the space has relations that these functions can handle. They cannot if a
- * condition depends on a related parameter, since a move would change what is active,
- * or if the sweep runs under older rules. */
+ * condition depends on a related parameter, since a move would change what is active.
+ */
 bool relate_can(const struct space *space);
 
 /* The pruned point x was drawn one parameter at a time. Redraws the parameters whose

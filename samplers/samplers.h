@@ -7,6 +7,11 @@
 
 /* Asks one of the others for each point; see auto/auto.c. */
 extern const struct sampler_ops sampler_auto;
+/* Its `suggest` once scales and divergence are learnt. Benchmarks compare the two. */
+enum err_code auto_plain_suggest(const struct suggest_request *request,
+                                 double *x_out,
+                                 uint64_t *cursor_out,
+                                 struct err *err);
 
 /* Independent draws; see random.c. */
 extern const struct sampler_ops sampler_random;
@@ -25,6 +30,8 @@ extern const struct sampler_ops sampler_cma;
 
 /* Models the objective; see gp/gp.c. */
 extern const struct sampler_ops sampler_gp;
+/* `gp` for `auto`, which learns scales and divergence for all its samplers. */
+extern const struct sampler_ops sampler_gp_plain;
 
 /* How well `gp` predicts each of the better trials from all others: the mean squared
  * error, where results have variance 1. */

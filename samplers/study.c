@@ -182,7 +182,6 @@ static enum err_code suggest(struct study *study, double *x, struct err *err)
         .open = study->open_x.ptr,
         .open_len = study->open.len,
         .tried = spec->avoid_duplicates ? &study->tried : NULL,
-        .failures_teach = true,
     };
     return spec->sampler->suggest(&request, x, &study->cursor, err);
 }
@@ -264,7 +263,7 @@ static void learn(struct study *study,
 {
     const struct sweep_spec *spec = study->spec;
     size_t dims = study_params(study);
-    double results[RESULTS_MAX] = { 0 };
+    double results[RESULTS_MAX] = {};
     double *AUTO_FREE x = mem_alloc_array(study->history.width, sizeof *x);
     results_of(study, told, results);
     memcpy(x, point, dims * sizeof *x);
@@ -286,8 +285,8 @@ static const double *told_of(const struct study *study, uint32_t trial)
 
 static void keep_best(struct study *study, uint32_t trial)
 {
-    double results[RESULTS_MAX] = { 0 };
-    double best[RESULTS_MAX] = { 0 };
+    double results[RESULTS_MAX] = {};
+    double best[RESULTS_MAX] = {};
     results_of(study, told_of(study, trial), results);
     if (study->has_best) {
         results_of(study, told_of(study, study->best), best);
@@ -461,15 +460,17 @@ const double *study_point(const struct study *study, uint32_t trial)
 
 bool study_has(const struct study *study, const char *name)
 {
-    return space_find(study->spec->space, name) >= 0;
+    return space_find_all(study->spec->space, name) >= 0;
 }
 
 static struct value
 value_of(const struct study *study, uint32_t trial, const char *name)
 {
-    int32_t i = space_find(study->spec->space, name);
+    int32_t i = space_find_all(study->spec->space, name);
     ASSERT(i >= 0);
-    return space_value(study->spec->space, (size_t)i, study_point(study, trial)[i]);
+    return space_value(
+        study->spec->space, (size_t)i,
+        space_at(study->spec->space, (size_t)i, study_point(study, trial)));
 }
 
 bool study_is_active(const struct study *study, uint32_t trial, const char *name)
@@ -548,7 +549,7 @@ static size_t least_missing(const struct study *study, uint32_t *trials, double 
     double least = HUGE_VAL;
     size_t len = 0;
     for (uint32_t trial = 0; trial < study->states.len; trial++) {
-        double results[RESULTS_MAX] = { 0 };
+        double results[RESULTS_MAX] = {};
         results_of(study, told_of(study, trial), results);
         double missed = results_missed(study->spec, results);
         if (study->states.ptr[trial] != TRIAL_FINISHED || missed > least) {

@@ -12,6 +12,7 @@
 #include "samplers/walk.h"
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 #include "core/spec/space.h"
 #include "samplers/fresh.h"
@@ -113,8 +114,8 @@ static void cut_to_range(double share, double by, double *from, double *to)
 {
     double low = (by > 0.0 ? -share : 1.0 - share) / by;
     double high = (by > 0.0 ? 1.0 - share : -share) / by;
-    *from = low > *from ? low : *from;
-    *to = high < *to ? high : *to;
+    *from = MAX_OF(low, *from);
+    *to = MIN_OF(high, *to);
 }
 
 static bool is_share(double share)
@@ -228,7 +229,7 @@ static size_t rounds_of(const struct space *space)
 {
     size_t rounds = ROUNDS_MIN + space->len * space->len / 2;
     size_t most = 1 + WORK_MAX / (space->len * (space->len + space->forbids_len));
-    return rounds < most ? rounds : most;
+    return MIN_OF(rounds, most);
 }
 
 /* Walks on until the point is none that was tried. */

@@ -36,8 +36,11 @@ if [ -e "$cache/$suite.tar" ]; then
     tar -x -f "$cache/$suite.tar" -C "$root"
 else
     echo "== installing a minimal Debian $suite"
-    debootstrap --variant=minbase --include=git,ccache "$suite" "$root" >"$cache/log" 2>&1 ||
-        { cat "$cache/log" >&2 && exit 1; }
+    # An interrupted debootstrap can exit with status 0, but leaves its working directory.
+    if ! debootstrap --variant=minbase --include=git,ccache "$suite" "$root" >"$cache/log" 2>&1 ||
+        [ -e "$root/debootstrap" ]; then
+        cat "$cache/log" >&2 && exit 1
+    fi
     rm "$root"/var/cache/apt/archives/*.deb
     tar -c --one-file-system -f "$cache/$suite.part" -C "$root" .
     mv "$cache/$suite.part" "$cache/$suite.tar"

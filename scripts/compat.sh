@@ -1,30 +1,21 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# compat.sh COMMIT [PROGRAM] – checks that what worked with the release COMMIT works the same with
-# PROGRAM (default: build/winnow). The release is built once, in ~/.cache/winnow-compat. The checks
-# are in tests/compat/. It is not part of the gate. COMMIT may be `all`: the releases that
-# docs/upgrading.md lists, apart from the first, which lacks most of the commands that are compared.
+# compat.sh [COMMIT [PROGRAM]] – checks that what worked with the last release works the same with
+# PROGRAM (default: build/winnow). COMMIT is that release, by default from CHANGELOG.md. It is built
+# once, in ~/.cache/winnow-compat. The checks are in tests/compat/. It is not part of the gate.
 #
 #   WINNOW_COMPAT_ONLY   run only these subjects of tests/compat/run.py, as in "reads writes"
 #   WINNOW_COMPAT_PORT   the first of 100 ports to listen on; otherwise the kernel picks them
 #   WINNOW_KEEP=1        keep the homes and logs
 set -eu
-if [ $# -lt 1 ] || [ $# -gt 2 ]; then
-    echo "usage: scripts/compat.sh COMMIT|all [PROGRAM]" >&2
+if [ $# -gt 2 ]; then
+    echo "usage: scripts/compat.sh [COMMIT [PROGRAM]]" >&2
     exit 2
 fi
 top=$(cd "$(dirname "$0")/.." && pwd)
 program=$(realpath -e "${2:-$top/build/winnow}")
-if [ "$1" = all ]; then
-    failed=
-    for commit in $(sed -nE 's/^\| [0-9.]+ \| ([0-9a-f]{8}) \|.*/\1/p' "$top/docs/upgrading.md"); do
-        echo "== comparing with $commit"
-        "$0" "$commit" "$program" || failed="$failed $commit"
-    done
-    [ -z "$failed" ] || { echo "FAILED:$failed" && exit 1; }
-    exit
-fi
-commit=$(git -C "$top" rev-parse --verify "$1^{commit}")
+last=$(sed -nE '/^Commit [0-9a-f]{8},/{s/^Commit ([0-9a-f]+).*/\1/p;q}' "$top/CHANGELOG.md")
+commit=$(git -C "$top" rev-parse --verify "${1:-$last}^{commit}")
 release=${XDG_CACHE_HOME:-$HOME/.cache}/winnow-compat/$commit
 
 mkdir -p "$(dirname "$release")"
@@ -38,8 +29,7 @@ if [ ! -e "$release/complete" ]; then
     launcher=$(command -v ccache || true)
     # These settings let ccache reuse objects that were compiled in other directories.
     export CCACHE_BASEDIR="$release" CCACHE_NOHASHDIR=1
-    # Releases before 0.7.0 lack this flag of CMakeLists.txt.
-    CFLAGS=-fzero-init-padding-bits=all cmake -S "$release" --preset release -DWINNOW_TESTS=OFF -DWINNOW_WEB=OFF \
+    cmake -S "$release" --preset release -DWINNOW_TESTS=OFF -DWINNOW_WEB=OFF \
         -DWINNOW_WERROR="${WINNOW_WERROR:-OFF}" -DCMAKE_C_COMPILER_LAUNCHER="$launcher" >/dev/null
     ninja -C "$release/build" -j "$(nproc)" --quiet winnow winnow-trial
     touch "$release/complete"

@@ -11,7 +11,8 @@ include(Protobuf)
 add_proto_library(scoring_gen serving/scoring)
 add_module(serving .)
 add_dependencies(serving scoring_gen_files)
-target_link_libraries(serving PUBLIC serving_engine serving_model proto PRIVATE scoring_gen)
+target_link_libraries(serving PUBLIC serving_engine serving_model proto
+  PRIVATE scoring_gen PkgConfig::sodium)
 
 add_module(serving_measure measure)
 target_link_libraries(serving_measure PUBLIC core m)

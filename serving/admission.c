@@ -3,6 +3,8 @@
  * are hexadecimal, because Z85 has braces and quotes. */
 #include "serving/serving.h"
 
+#include <sodium.h>
+
 #include "base/ascii.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
@@ -23,12 +25,11 @@ static void key_to_hex(const char *key, char hex[HEX_DIGITS + 1])
 static bool key_from_hex(const char *hex, char key[KEYS_TEXT_SIZE])
 {
     uint8_t bytes[ZMQ_CURVE_KEY_BYTES];
-    if (strspn(hex, "0123456789abcdef") != HEX_DIGITS) {
+    if (strspn(hex, "0123456789abcdef") != HEX_DIGITS
+        || sodium_hex2bin(bytes, sizeof bytes, hex, HEX_DIGITS, nullptr, nullptr,
+                          nullptr)
+               != 0) {
         return false;
-    }
-    for (size_t i = 0; i < sizeof bytes; i++) {
-        bytes[i] =
-            (uint8_t)(ascii_nibble(hex[2 * i]) << 4 | ascii_nibble(hex[2 * i + 1]));
     }
     zmq_curve_to_text(bytes, key);
     return true;

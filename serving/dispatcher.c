@@ -171,7 +171,6 @@ on_frame(struct dispatcher *dispatcher, uint64_t peer, const struct link_frame *
         break;
     case LINK_READY:
         event.kind = SERVING_EV_READY;
-        event.is_outdated = frame->text[0] == '\0';
         break;
     case LINK_DONE:
         event.kind = SERVING_EV_DONE;
@@ -206,7 +205,7 @@ static void on_recv(void *ctx, uint64_t worker, const uint8_t *data, size_t len)
     struct dispatcher *dispatcher = ctx;
     struct link_read *hold = NULL;
     struct link_frame frame;
-    struct err err = { 0 };
+    struct err err = {};
     if (link_read(data, len, &frame, &hold, &err) != ERR_OK) {
         if (!dispatcher->closing) {
             dispatcher->cb.model_error(dispatcher->ctx, 0, err.msg);
@@ -405,11 +404,6 @@ void dispatcher_add(struct dispatcher *dispatcher, uint32_t model, struct work *
     serving_add(dispatcher->serving, model, request.rows != NULL ? &request : NULL);
     mem_free(request.head);
     dispatcher->due = true;
-}
-
-void dispatcher_refuse_outdated(struct dispatcher *dispatcher, uint32_t model)
-{
-    serving_refuse_outdated(dispatcher->serving, model);
 }
 
 const char *dispatcher_runtime(const struct dispatcher *dispatcher, uint32_t model)

@@ -43,17 +43,15 @@ static uint64_t worker_of(const struct entry *entry, uint64_t peer)
 }
 
 static void
-on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id)
+on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *)
 {
     const struct entry *entry = ctx;
     const struct listener_config *config = &entry->listener->config;
-    UNUSED(user_id);
     config->recv(config->ctx, worker_of(entry, peer), data, len);
 }
 
-static void on_peer_up(void *ctx, uint64_t peer)
+static void on_peer_up(void *, uint64_t peer)
 {
-    UNUSED(ctx);
     UNUSED(peer); /* its first frame follows */
 }
 
@@ -171,7 +169,7 @@ static enum err_code listen_tcp(struct listener *listener,
 
 static void listen_unix(struct listener *listener, const struct keys_coordinator *keys)
 {
-    struct err err = { 0 };
+    struct err err = {};
     const struct transport_unix_config unix_config = {
         .loop = listener->config.loop,
         .name = keys->public_key,

@@ -25,7 +25,7 @@ struct listener_config {
 
 enum err_code listener_open(const struct listener_config *config,
                             struct listener **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* Workers connect with this token, or with its public part (admission.c); borrowed. */
 const char *listener_token(const struct listener *listener);

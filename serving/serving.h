@@ -22,15 +22,13 @@ char *admission_address(const char *token) MUST_USE;
 /* Whether the word is such an address rather than a token. */
 bool admission_is_address(const char *word);
 /* A token for that address with a new secret; owned. */
-enum err_code
-admission_token(const char *address, char **out, struct err *err) MUST_USE;
+enum err_code admission_token(const char *address, char **out, struct err *err);
 
 /* In the worker: logs the public key of its token. */
 void admission_request(const struct join_token *token);
 /* Admits the last key in a worker's log, if there is one, to the listener that has its
  * keys in `keys_dir`. Blocking; any thread. */
-enum err_code
-admission_grant(const char *log, const char *keys_dir, struct err *err) MUST_USE;
+enum err_code admission_grant(const char *log, const char *keys_dir, struct err *err);
 
 /* ---- dispatcher.c: distributes requests to a model's workers. Runs on the caller's
  * loop.
@@ -88,7 +86,7 @@ struct dispatcher_config {
 
 enum err_code dispatcher_create(const struct dispatcher_config *config,
                                 struct dispatcher **out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* The token that `winnow worker` connects with; borrowed. */
 const char *dispatcher_token(const struct dispatcher *dispatcher);
 
@@ -97,10 +95,7 @@ const char *dispatcher_token(const struct dispatcher *dispatcher);
 void dispatcher_add(struct dispatcher *dispatcher,
                     uint32_t model,
                     struct work *example);
-/* Gives this version no work on released workers, which would predict it wrongly. */
-void dispatcher_refuse_outdated(struct dispatcher *dispatcher, uint32_t model);
-/* How its workers run it, as "NAME: reason"; "" before `model_ready`, or if they are
- * released ones. Borrowed. */
+/* How its workers run it, as "NAME: reason"; "" before `model_ready`. Borrowed. */
 const char *dispatcher_runtime(const struct dispatcher *dispatcher, uint32_t model);
 /* Routes new and queued requests to this version. */
 void dispatcher_activate(struct dispatcher *dispatcher, uint32_t model);
@@ -113,7 +108,7 @@ void dispatcher_retire(struct dispatcher *dispatcher, uint32_t model);
 enum err_code dispatcher_submit(struct dispatcher *dispatcher,
                                 uint64_t request,
                                 struct work *work,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* During `completed`: the version that predicted the request. 0: it failed, or was
  * split between two versions. */
@@ -139,8 +134,7 @@ void dispatcher_close(struct dispatcher *dispatcher, void (*closed)(void *), voi
  *
  * From a worker:
  *   HELLO    first on every connection; names its model version
- *   READY    the model is loaded, and no batch is in progress. Names the runtime,
- *            except in released workers, which know neither checks nor FINISH
+ *   READY    the model is loaded, and no batch is in progress. Names the runtime
  *   DONE     responses to the next requests of a batch, in order; a batch may take
  *            several frames
  *   FAILED   the model process exited or cannot start; the worker retries
@@ -206,7 +200,7 @@ struct link_frame {
 enum err_code link_pack(const struct link_frame *frame,
                         uint8_t **data_out,
                         size_t *len_out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* Treats the frame as untrusted. What *out points to lives until link_release; absent
  * strings are "". ERR_VERSION: the peer has an incompatible protocol version;
@@ -216,7 +210,7 @@ enum err_code link_read(const uint8_t *data,
                         size_t len,
                         struct link_frame *out,
                         struct link_read **hold_out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 /* NULL allowed. */
 void link_release(struct link_read *hold);
 

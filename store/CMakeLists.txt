@@ -11,7 +11,8 @@ set(migrations
   "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0007_results.sql"
   "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0008_browsing.sql"
   "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0009_teams.sql"
-  "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0010_run_results.sql")
+  "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0010_run_results.sql"
+  "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0011_former_defaults.sql")
 add_executable(squash_migrations migrations/squash.c)
 target_link_libraries(squash_migrations PRIVATE PkgConfig::sqlite)
 set(squashed "${CMAKE_CURRENT_BINARY_DIR}/squashed.sql")

@@ -170,11 +170,12 @@ static void keep_earlier_code(struct store *store,
 static void put_notes(struct store *store, const struct record *record)
 {
     const struct rec_notes *notes = &record->as.notes;
+    bool has_new_files = artifacts_note_receipt(store, record);
     for (size_t i = 0; i < notes->len; i++) {
         const struct rec_note *note = &notes->notes[i];
         if (note->kind == NOTE_REQUEST) {
             put_request(store, record, note);
-        } else if (note->kind == NOTE_FILE) {
+        } else if (note->kind == NOTE_FILE && has_new_files) {
             artifacts_put(store, record, note);
         } else if (note->kind == NOTE_TAG
                    && str_starts(str_from(note->name), STR_LIT(TAG_CODE_FILES))) {
@@ -239,6 +240,8 @@ static void apply_event(struct store *store, const struct record *record)
         sweeps_edited(store, record);
     } else if (record->kind == REC_PROJECT) {
         sweeps_project(store, record);
+    } else if (record->kind == REC_PACKING) {
+        sweeps_packing(store, record);
     } else if (record->kind == REC_ARTIFACTS_DROPPED || record->kind == REC_ENDED) {
         artifacts_keep(store, record);
     } else if (record->kind == REC_AGENT) {
@@ -306,6 +309,7 @@ static void apply_record(struct store *store, const struct record *record)
     case REC_MODEL:
     case REC_EXCLUDED:
     case REC_POPULATION:
+    case REC_PACKING:
     case REC_POOL:
     case REC_JOB:
         apply_event(store, record);
@@ -433,7 +437,7 @@ static enum err_code write_without_removal(struct store *store,
 enum err_code
 store_write(struct store *store, const struct store_batch *batch, struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     enum reserve_use use =
         batch->removal != NULL ? RESERVE_FOR_REMOVAL : RESERVE_FOR_WRITES;
     enum err_code code = write_once(store, batch, &why);

@@ -22,6 +22,7 @@
 #include "base/sys/fsx.h"
 #include "core/discarded.h"
 #include "core/output_names.h"
+#include "core/spec/spec_continue.h"
 #include "core/work_files.h"
 #include "store/claims.h"
 #include "store/offloaded.h"
@@ -124,12 +125,64 @@ static void drop_older_saves(struct store *store, uint64_t run)
     artifacts_drop_unregistered(store, run, &paths);
 }
 
+bool artifacts_note_receipt(struct store *store, const struct record *record)
+{
+    if (record->receipt == 0) {
+        return true;
+    }
+    struct stmt *stmt = stmt_of(&store->db, SQL_FILE_RECEIPT_PUT, record->run_key);
+    bind_i64(stmt, (int64_t)record->receipt);
+    stmt_do(stmt);
+    return db_changes(&store->db) > 0;
+}
+
+/* The hash of the same file as the run stored it before that attempt; owned; nullptr:
+ * it has none. */
+static char *stored_hash(struct store *store,
+                         uint64_t run,
+                         int64_t attempt,
+                         const struct rec_note *file)
+{
+    struct stmt *row = stmt_of(&store->db, SQL_ARTIFACT_SAME, run);
+    bind_text(row, file->name);
+    bind_u64(row, file->size);
+    bind_i64(row, file->time_ms);
+    bind_i64(row, attempt);
+    AUTO_FREE char *hex = stmt_next(row) ? mem_strdup(col_text(row, 0)) : nullptr;
+    stmt_end(row);
+    return hex != nullptr && !hash_is_provisional(hex) && has_arrived(store, hex)
+               ? mem_take(&hex)
+               : nullptr;
+}
+
+/* A large file that an attempt got from the one before it, or from the member that it
+ * copies, and has not changed, is neither sent nor hashed again. A time in whole
+ * seconds may hide a change. */
+static char *known_hash(struct store *store,
+                        const struct record *record,
+                        const struct rec_note *file)
+{
+    if (!hash_is_provisional(text_or(file->value, ""))
+        || file->time_ms % MS_PER_S == 0) {
+        return nullptr;
+    }
+    char *own = stored_hash(store, record->run_key, record->key.attempt, file);
+    if (own != nullptr) {
+        return own;
+    }
+    struct stmt *row = stmt_of(&store->db, SQL_SOURCE_IN_SWEEP, record->run_key);
+    bind_text(row, TAG_SOURCE_RUN);
+    uint64_t source = stmt_u64(row);
+    return source != 0 ? stored_hash(store, source, INT64_MAX, file) : nullptr;
+}
+
 void artifacts_put(struct store *store,
                    const struct record *record,
                    const struct rec_note *file)
 {
     struct claim hash = { .len = 0 };
-    if (file->value == NULL || !claim_parse(file->value, &hash)) {
+    AUTO_FREE char *known = known_hash(store, record, file);
+    if (file->value == NULL || !claim_parse(text_or(known, file->value), &hash)) {
         db_fail(&store->db, ERR_CORRUPT, "an artifact has no hash");
     }
     if (artifact_is_for_resuming(file->name)) {

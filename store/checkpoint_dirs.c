@@ -29,7 +29,7 @@ static void add_if_present(struct checkpoint_dirs *dirs, const char *parent)
 
 struct checkpoint_dirs checkpoint_dirs_find(const char *home)
 {
-    struct checkpoint_dirs dirs = { 0 };
+    struct checkpoint_dirs dirs = {};
     add_if_present(&dirs, home);
     for (unsigned number = 1; !home_agent_dir_is_past_last(home, number); number++) {
         AUTO_FREE char *dir = home_agent_dir(home, number);
@@ -67,7 +67,7 @@ uint64_t checkpoint_dir_size(const char *dir, const char *sweep_id)
         return 0;
     }
     AUTO_WALK struct walk walk = walk_open(path);
-    struct map_u64 seen = { 0 };
+    struct map_u64 seen = {};
     uint64_t blocks = 0;
     while (walk_next(&walk)) {
         blocks +=

@@ -38,6 +38,6 @@ bool claims_exist(struct db *db, const void *hash);
 enum err_code store_hash_is_claimed(struct store_reader *reader,
                                     const char *hash,
                                     bool *claimed_out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 #endif

@@ -8,8 +8,7 @@
 struct db;
 
 /* Replaces the content of `to` by one consistent state of `from`. */
-enum err_code
-store_copy_pages(struct db *from, struct db *to, struct err *err) MUST_USE;
+enum err_code store_copy_pages(struct db *from, struct db *to, struct err *err);
 
 /* Reads the database as it will be copied. False: the copy is not to be made. */
 typedef bool (*store_copy_fn)(void *ctx, struct db *snapshot);
@@ -21,6 +20,6 @@ enum err_code store_copy(const char *home,
                          const char *path,
                          store_copy_fn before,
                          void *ctx,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 #endif

@@ -8,6 +8,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "core/gpu_share.h"
 #include "store/blob.h"
 #include "store/events_internal.h"
 
@@ -45,6 +46,10 @@ enum event_flags {
     EVENT_SUBMITTED = 1u << 30,
     EVENT_HAS_STEPS = EVENT_SUBMITTED, /* no kind of record has two of these */
     EVENT_HAS_PROGRESS = EVENT_SUBMITTED,
+    EVENT_GPU_WAS_SHARED = EVENT_GUESS, /* likewise */
+    EVENT_GPU_WAS_SMALL = EVENT_RELATED,
+    EVENT_VALIDATED = EVENT_ENQUEUED,
+    EVENT_UNVALIDATED = EVENT_PREFETCH,
 };
 
 struct codec {
@@ -125,7 +130,7 @@ notes(struct codec *c, enum note_kind kind, const struct rec_note **ptr, size_t 
 static void results(struct codec *c, const struct rec_result **ptr, size_t *len)
 {
     for (size_t i = 0; more(c, i < *len); i++) {
-        struct rec_result result = c->reads ? (struct rec_result){ 0 } : (*ptr)[i];
+        struct rec_result result = c->reads ? (struct rec_result){} : (*ptr)[i];
         STR(result.metric);
         U64(result.read);
         F64(result.value);
@@ -157,6 +162,7 @@ static void session(struct codec *c, struct rec_session *r)
     COLUMN(STATE, r->continues);
     COLUMN(NUMBER, r->jump_ms);
     COLUMN(NUMBER2, r->home);
+    COLUMN(REASON, r->rules);
     FLAG(RESUMED, r->is_held);
 }
 
@@ -364,6 +370,8 @@ static void ended(struct codec *c, struct rec_ended *r)
     FLAG(FILES_ONLY, r->files_only);
     FLAG(FROM_SCRATCH, r->from_scratch);
     FLAG(STOP_UNDONE, r->stop_undone);
+    FLAG(VALIDATED, r->validated);
+    FLAG(UNVALIDATED, r->unvalidated);
     log_action(c, &r->log_actions, LOG_NO_RETRY, EVENT_NO_RETRY);
     log_action(c, &r->log_actions, LOG_EXCLUDE_AGENT, EVENT_EXCLUDE_AGENT);
     log_action(c, &r->log_actions, LOG_FAIL_SWEEP, EVENT_FAIL_SWEEP);
@@ -383,6 +391,8 @@ static void ended(struct codec *c, struct rec_ended *r)
     bool has_other_gpus = r->gpu_mask != 0;
     FLAG(GPU_OUT_OF_MEMORY, r->gpu_out_of_memory);
     FLAG(GPU_WAS_BUSY, r->gpu_was_busy);
+    FLAG(GPU_WAS_SHARED, r->gpu_was_shared);
+    FLAG(GPU_WAS_SMALL, r->gpu_was_small);
     FLAG(OTHER_GPUS, has_other_gpus);
     if (has_other_gpus) {
         U64(r->gpu_mask);
@@ -465,6 +475,16 @@ static void population(struct codec *c, struct rec_population *r)
     VALUE(r->value);
 }
 
+static void packing(struct codec *c, struct rec_packing *r)
+{
+    ENUM(REASON, r->limit, PACKING_LIMIT_NR);
+    COLUMN(NUMBER, r->level);
+    COLUMN(NUMBER2, r->gpu_gib);
+    VALUE(r->gain);
+    U64(r->from);
+    require(c, r->level >= 1 && r->level <= GPU_LEVEL_MAX && r->from <= GPU_LEVEL_MAX);
+}
+
 static void model(struct codec *c, struct rec_model *r)
 {
     COLUMN(NUMBER, r->trial);
@@ -535,6 +555,7 @@ static bool record_row(struct codec *c, struct record *r)
         KIND(MODEL, model);
         KIND(EXCLUDED, excluded);
         KIND(POPULATION, population);
+        KIND(PACKING, packing);
         KIND(POOL, pool);
         KIND(JOB, job);
     case REC_ENDED:
@@ -554,17 +575,33 @@ static bool record_row(struct codec *c, struct record *r)
     return false;
 }
 
-void events_insert(struct store *store, const struct record *record)
+static struct codec
+encode(struct db *db, const struct record *record, struct strbuf *blob)
 {
-    struct codec c = { .value = (double)NAN, .out = &store->batch.blob };
+    struct codec c = { .value = (double)NAN, .out = blob };
     struct record copy = *record;
     strbuf_reset(c.out);
     bool known = record_row(&c, &copy);
     ASSERT(known);
     if (c.out->toobig) {
-        db_fail(&store->db, ERR_TOOBIG, "a record of kind %s is too large to store",
+        db_fail(db, ERR_TOOBIG, "a record of kind %s is too large to store",
                 record_kind_name(record->kind));
     }
+    return c;
+}
+
+void events_rewrite(struct db *db, int64_t id, const struct record *record)
+{
+    AUTO_STRBUF struct strbuf blob = STRBUF_INIT(SIZE_MAX / 2);
+    (void)encode(db, record, &blob);
+    struct stmt *stmt = stmt_of(db, SQL_EVENT_SET_DATA, (uint64_t)id);
+    bind_blob(stmt, blob.ptr, blob.len);
+    stmt_do(stmt);
+}
+
+void events_insert(struct store *store, const struct record *record)
+{
+    const struct codec c = encode(&store->db, record, &store->batch.blob);
     struct stmt *stmt = stmt_use(&store->db, SQL_EVENT_INSERT);
     for (int i = COL_TIME; i < COL_VALUE; i++) {
         bind_u64(stmt, c.columns[i]);

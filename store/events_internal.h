@@ -27,4 +27,7 @@ enum event_column {
     COL_DATA,
 };
 
+/* For migrations: replaces the blob of a row, whose columns stay as they are. */
+void events_rewrite(struct db *db, int64_t id, const struct record *record);
+
 #endif

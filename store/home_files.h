@@ -18,6 +18,6 @@
 struct anchor *home_anchor(const char *home) MUST_USE;
 
 /* Fails now if another user's directory would later reject a trial's log or files. */
-enum err_code home_check_owner(const char *home, struct err *err) MUST_USE;
+enum err_code home_check_owner(const char *home, struct err *err);
 
 #endif

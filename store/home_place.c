@@ -133,9 +133,8 @@ static void write_place(const char *home, const char *root, int64_t inherited_sw
 }
 
 /* These files lead to the original's coordinator and jobs. */
-static void remove_if_of_original(void *ctx, const char *home, const char *name)
+static void remove_if_of_original(void *, const char *home, const char *name)
 {
-    UNUSED(ctx);
     if (str_starts(str_from(name), STR_LIT("launch.")) || strcmp(name, "jobs") == 0
         || str_starts(str_from(name), STR_LIT("access"))) {
         AUTO_FREE char *path = fsx_path_join(home, name);

@@ -2,7 +2,7 @@
 /* joined.c – runs whose newest attempt resumed from a checkpoint.
  *
  * Their history is the newest attempt's points and those of earlier attempts below the
- * first step of every later one, metric by metric (coordinator/engine/trials/joined.h
+ * first step of every later one, metric by metric (coordinator/engine/curves/joined.h
  * is the same rule for the objective). Owns `latest` of such runs: it is computed from
  * all points whenever more than the history's end changed. Does not know objectives.
  */
@@ -14,7 +14,7 @@
 
 struct joined_range joined_range(struct db *db, uint64_t run)
 {
-    struct joined_range range = { 0 };
+    struct joined_range range = {};
     struct stmt *row = stmt_of(db, SQL_JOINED_FROM, run);
     if (stmt_next(row)) {
         range.newest = col_u32(row, 0);
@@ -72,7 +72,7 @@ static void refresh_all(struct store *store, uint32_t sweep, uint64_t run)
 {
     int64_t experiment = sweeps_ref(store, sweep).experiment;
     struct joined_range range = joined_range(&store->db, run);
-    VEC(int64_t) keys = { 0 };
+    VEC(int64_t) keys = {};
     struct stmt *row = stmt_of(&store->db, SQL_METRIC_KEYS_OF, run);
     while (stmt_next(row)) {
         vec_push(&keys, col_i64(row, 0));

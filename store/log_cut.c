@@ -23,7 +23,7 @@
 
 struct log_cut log_cut_find(const struct log_ref *log)
 {
-    struct log_cut cut = { 0 };
+    struct log_cut cut = {};
     struct stmt *row = stmt_of(log->db, SQL_LOG_CUT_FIND, log->run);
     bind_i64(row, log->attempt);
     if (stmt_next(row)) {

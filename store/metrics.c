@@ -218,7 +218,7 @@ static void write_key(struct store *store,
                       const struct point_row *rows,
                       size_t len)
 {
-    struct latest_sum sum = { 0 };
+    struct latest_sum sum = {};
     bool joined = false;
     bool fenced = false;
     struct stmt *stmt = stmt_of(&store->db, SQL_METRIC_INSERT, of.run);
@@ -240,10 +240,10 @@ static void write_key(struct store *store,
         }
     }
     struct joined_range range =
-        fenced ? joined_range(&store->db, of.run) : (struct joined_range){ 0 };
+        fenced ? joined_range(&store->db, of.run) : (struct joined_range){};
     if (range.from < range.newest) {
         /* Late points of an attempt that was given up are part of a joined history. */
-        joined_latest(store, of, &(struct latest_sum){ 0 }, rows[0].step);
+        joined_latest(store, of, &(struct latest_sum){}, rows[0].step);
     } else if (joined) {
         joined_latest(store, of, &sum, rows[0].step);
     } else if (sum.count > 0) {

@@ -36,15 +36,18 @@ extern const unsigned char migration_0009_teams[];
 extern const size_t migration_0009_teams_len;
 extern const unsigned char migration_0010_run_results[];
 extern const size_t migration_0010_run_results_len;
+extern const unsigned char migration_0011_former_defaults[];
+extern const size_t migration_0011_former_defaults_len;
 /* Creates the schema of all migrations; see migrations/squash.c. */
 extern const unsigned char migration_squashed[];
 
 static const unsigned char *const migrations[] = {
-    migration_0001_initial,       migration_0002_sweep_revisions,
-    migration_0003_checkpoint,    migration_0004_projects_artifacts,
-    migration_0005_logged_models, migration_0006_run_files,
-    migration_0007_results,       migration_0008_browsing,
-    migration_0009_teams,         migration_0010_run_results,
+    migration_0001_initial,         migration_0002_sweep_revisions,
+    migration_0003_checkpoint,      migration_0004_projects_artifacts,
+    migration_0005_logged_models,   migration_0006_run_files,
+    migration_0007_results,         migration_0008_browsing,
+    migration_0009_teams,           migration_0010_run_results,
+    migration_0011_former_defaults,
 };
 
 /* The rows that the migrations would add to a new store. */
@@ -125,7 +128,7 @@ static void migrate_step(struct db *db, const unsigned char *sql, int64_t versio
 /* Before schema 9 only a sweep's first record named the key that submitted it. */
 static void fill_sweep_owners(struct db *db)
 {
-    struct event_scratch scratch = { 0 };
+    struct event_scratch scratch = {};
     struct record record;
     struct stmt *row = stmt_use(db, SQL_SWEEP_CREATIONS);
     while (events_next(row, &scratch, &record)) {
@@ -200,6 +203,9 @@ enum err_code migrate_up(struct db *db, struct err *err)
     }
     if (version < 9) {
         fill_sweep_owners(db);
+    }
+    if (version < migrate_version()) {
+        migrate_sweep_files(db);
     }
     if (version < 10) {
         results_fill(db);

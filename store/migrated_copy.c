@@ -24,8 +24,7 @@
 static enum err_code
 make_copy(struct db *from, const char *path, struct db *to, struct err *err)
 {
-    enum err_code code = fsx_write_atomic(path, "", 0, 0600, err);
-    code = code == ERR_OK ? db_open_vfs(to, path, DB_VFS_NO_LOCKS, err) : code;
+    enum err_code code = db_open_vfs(to, path, DB_VFS_NO_LOCKS, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -39,17 +38,34 @@ make_copy(struct db *from, const char *path, struct db *to, struct err *err)
     return db_end(to, err);
 }
 
+/* Takes at most half of the free space: reading must not fill a disk that trials write
+ * to, or that the user is about to clean. */
+static bool make_file(struct db *from, const char *dir, const char *path, struct db *to)
+{
+    int64_t pages = 0;
+    uint64_t free_bytes = 0;
+    return db_number(from, "PRAGMA page_count", &pages, nullptr) == ERR_OK
+           && fsx_free_bytes(dir, &free_bytes, nullptr) == ERR_OK
+           && (uint64_t)pages * DB_PAGE_BYTES <= free_bytes / 2
+           && fsx_write_atomic(path, "", 0, 0600, nullptr) == ERR_OK
+           && make_copy(from, path, to, nullptr) == ERR_OK;
+}
+
 enum err_code
 migrated_copy_open_temporary(struct db *from, struct db *out, struct err *err)
 {
     struct work_dir dir = { .path = NULL };
-    enum err_code code = work_dir_create(&dir, err);
-    if (code == ERR_OK) {
+    bool is_made = false;
+    if (work_dir_create(&dir, nullptr) == ERR_OK) {
         AUTO_FREE char *path = fsx_path_join(dir.path, "store.db");
-        code = make_copy(from, path, out, err);
+        is_made = make_file(from, dir.path, path, out);
     }
     work_dir_destroy(&dir); /* the open file stays usable */
-    return code;
+    if (is_made) {
+        return ERR_OK;
+    }
+    db_close(out);
+    return make_copy(from, ":memory:", out, err);
 }
 
 /* Replaces the content of an entry that is CACHE_MINE. */
@@ -59,7 +75,7 @@ static bool fill_entry(struct cache_entry *entry, struct db *from, const char *p
     struct stat status;
     bool made = fsx_remove_tree(entry->dir, NULL) == ERR_OK
                 && fsx_mkdirs(entry->dir, 0700, NULL) == ERR_OK
-                && make_copy(from, path, &copy, NULL) == ERR_OK;
+                && make_file(from, entry->dir, path, &copy);
     db_close(&copy);
     return made && stat(path, &status) == 0
            && cache_keep(entry, (uint64_t)status.st_size, NULL) == ERR_OK;
@@ -84,20 +100,35 @@ static bool await_entry(struct cache_entry *entry, const char *path)
     return true;
 }
 
+static bool open_entry(const char *root, const char *home, struct cache_entry *out)
+{
+    AUTO_FREE char *real = NULL;
+    if (root[0] != '/' || cache_root_check(root, NULL) != ERR_OK
+        || fsx_real_path(home, &real, NULL) != ERR_OK) {
+        return false;
+    }
+    AUTO_FREE char *name = mem_printf("%016" PRIx64, str_hash64(str_from(real)));
+    return cache_open(root, CACHE_KIND, name, out, NULL) == ERR_OK;
+}
+
+void migrated_copy_discard(const char *home)
+{
+    AUTO_FREE char *root = cache_root_default(".");
+    struct cache_entry entry = { .fd = -1 };
+    if (open_entry(root, home, &entry) && entry.state == CACHE_READY) {
+        cache_discard(nullptr, &entry);
+    }
+    cache_close(&entry);
+}
+
 /* The entry is released once the file is open, so a reader that stays open for hours
  * does not keep others from replacing it. */
 static bool
 open_cached(const char *home, uint64_t stamp, struct db *from, struct db *out)
 {
     AUTO_FREE char *root = cache_root_default(".");
-    AUTO_FREE char *real = NULL;
     struct cache_entry entry = { .fd = -1 };
-    if (root[0] != '/' || cache_root_check(root, NULL) != ERR_OK
-        || fsx_real_path(home, &real, NULL) != ERR_OK) {
-        return false;
-    }
-    AUTO_FREE char *name = mem_printf("%016" PRIx64, str_hash64(str_from(real)));
-    if (cache_open(root, CACHE_KIND, name, &entry, NULL) != ERR_OK) {
+    if (!open_entry(root, home, &entry)) {
         return false;
     }
     AUTO_FREE char *path = mem_printf("%s/%016" PRIx64, entry.dir, stamp);

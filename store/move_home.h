@@ -9,9 +9,7 @@
  * its agents and jobs continue with it. If it was elsewhere, `from` is renamed to
  * *retired_out (owned; else NULL) so that nothing writes it again. ERR_LOCKED: it is in
  * use. If this is interrupted before `to` has a store, it can be repeated. */
-enum err_code home_move(const char *from,
-                        const char *to,
-                        char **retired_out,
-                        struct err *err) MUST_USE;
+enum err_code
+home_move(const char *from, const char *to, char **retired_out, struct err *err);
 
 #endif

@@ -12,25 +12,21 @@
 static sqlite3_vfs *unix_vfs;
 static sqlite3_vfs vfs;
 
-static int skip_lock(sqlite3_file *file, int level)
+static int skip_lock(sqlite3_file *, int)
 {
-    UNUSED(file);
-    UNUSED(level);
     return SQLITE_OK;
 }
 
-static int check_reserved_lock(sqlite3_file *file, int *is_reserved_out)
+static int check_reserved_lock(sqlite3_file *, int *is_reserved_out)
 {
-    UNUSED(file);
     *is_reserved_out = 0;
     return SQLITE_OK;
 }
 
 /* A file is that of the default VFS, followed by its own table of methods. */
 static int open_file(
-    sqlite3_vfs *self, const char *name, sqlite3_file *file, int flags, int *flags_out)
+    sqlite3_vfs *, const char *name, sqlite3_file *file, int flags, int *flags_out)
 {
-    UNUSED(self);
     int rc = unix_vfs->xOpen(unix_vfs, name, file, flags, flags_out);
     if (rc == SQLITE_OK) {
         void *behind = (char *)file + unix_vfs->szOsFile;

@@ -36,7 +36,7 @@ char *offloaded_server(const char *home) MUST_USE;
 enum err_code offloaded_set_address(const char *home,
                                     const char *address,
                                     const char *server,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* hex: 64 digits. out may be NULL. */
 bool offloaded_find(const char *home, const char *hex, struct offloaded *out);
@@ -49,7 +49,7 @@ int offloaded_lock(const char *home) MUST_USE;
 enum err_code offloaded_put(const char *home,
                             const char *hex,
                             const struct offloaded *offloaded,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* No run refers to the file any more: if it is offloaded, schedules its deletion. */
 void offloaded_release(const char *home, const char *hex);
 /* Forgets it, as its bytes are here again, or gone there. */
@@ -69,6 +69,6 @@ void offloaded_removed(const char *home, const char *hex);
 enum err_code offloaded_put_gone(const char *home,
                                  const char *hex,
                                  const struct offloaded *offloaded,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

@@ -40,14 +40,11 @@ static struct cursor *cursor_of(sqlite3_vtab_cursor *base)
 
 static int on_connect(struct sqlite3 *raw,
                       void *source,
-                      int argc,
-                      const char *const *argv,
+                      int,
+                      const char *const *,
                       sqlite3_vtab **out,
-                      char **message_out)
+                      char **)
 {
-    UNUSED(argc);
-    UNUSED(argv);
-    UNUSED(message_out);
     int rc = sqlite3_declare_vtab(raw, declaration);
     if (rc == SQLITE_OK) {
         struct table *table = mem_alloc(sizeof *table);
@@ -64,10 +61,8 @@ static int on_disconnect(sqlite3_vtab *base)
 }
 
 /* There is one way to read it: from the first to the last. */
-static int on_plan(sqlite3_vtab *base, sqlite3_index_info *info)
+static int on_plan(sqlite3_vtab *, sqlite3_index_info *)
 {
-    UNUSED(base);
-    UNUSED(info);
     return SQLITE_OK;
 }
 
@@ -85,16 +80,8 @@ static int on_close(sqlite3_vtab_cursor *base)
     return SQLITE_OK;
 }
 
-static int on_first(sqlite3_vtab_cursor *base,
-                    int plan,
-                    const char *plan_text,
-                    int argc,
-                    sqlite3_value **argv)
+static int on_first(sqlite3_vtab_cursor *base, int, const char *, int, sqlite3_value **)
 {
-    UNUSED(plan);
-    UNUSED(plan_text);
-    UNUSED(argc);
-    UNUSED(argv);
     cursor_of(base)->at = 0;
     return SQLITE_OK;
 }
@@ -169,6 +156,6 @@ size_t points_insert(struct store *store, uint64_t run, struct point_source sour
 {
     store->points = source;
     stmt_do(stmt_of(&store->db, SQL_POINTS_INSERT, run));
-    store->points = (struct point_source){ 0 };
+    store->points = (struct point_source){};
     return db_ok(&store->db) ? (size_t)db_changes(&store->db) : 0;
 }

@@ -8,6 +8,6 @@
 /* Call after the removal's commit. An error means that the store is unusable; lesser
  * ones are the outcome of a removal that only `reclaims`. */
 enum err_code
-reclaim_after(struct store *store, struct removal *removal, struct err *err) MUST_USE;
+reclaim_after(struct store *store, struct removal *removal, struct err *err);
 
 #endif

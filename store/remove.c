@@ -237,6 +237,7 @@ static void remove_rows(struct store *store)
         SQL_GONE_9,          SQL_GONE_10,       SQL_GONE_11,     SQL_GONE_12,
         SQL_GONE_13,         SQL_GONE_14,       SQL_GONE_15,     SQL_GONE_16,
         SQL_GONE_17,         SQL_GONE_SELECTED, SQL_GONE_18,     SQL_GONE_MARKS,
+        SQL_GONE_RECEIPTS,
     };
     for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
         stmt_do(stmt_use(&store->db, steps[i]));

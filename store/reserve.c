@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 
 #define RESERVE_FILE "reserve"
@@ -72,8 +73,7 @@ bool reserve_release(const char *home, enum reserve_use use)
     off_t least = use == RESERVE_FOR_REMOVAL ? 0 : REMOVAL_BYTES;
     off_t size = file_size(path);
     AUTO_FD int fd = size > least ? open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
-    return fd >= 0
-           && ftruncate(fd, size - STEP_BYTES > least ? size - STEP_BYTES : least) == 0;
+    return fd >= 0 && ftruncate(fd, MAX_OF(size - STEP_BYTES, least)) == 0;
 }
 
 bool reserve_restore(const char *home)

@@ -23,7 +23,7 @@ struct home_caller {
 enum err_code rights_check_run(const struct home_caller *caller,
                                enum policy_action action,
                                const char *run_id,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* A new sweep, and the runs that its tags name, or NULL. */
 struct sweep_references {
@@ -36,6 +36,6 @@ struct sweep_references {
  * read the runs that it uses, and register its model. */
 enum err_code rights_check_sweep(const struct home_caller *caller,
                                  const struct sweep_references *sweep,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

@@ -28,12 +28,12 @@ reports_stmt(struct db *db, uint64_t run, int64_t key, bool is_logged, size_t li
 {
     /* Logged points of one millisecond have no order other than their steps. */
     return points_stmt(db, is_logged ? SQL_METRIC_POINTS : SQL_METRIC_REPORTS, run, key,
-                       (int64_t)min_u64(limit, INT64_MAX));
+                       (int64_t)MIN_OF(limit, INT64_MAX));
 }
 
 run_curve run_curve_read(struct db *db, const struct result_run *run, int64_t key)
 {
-    run_curve curve = { 0 };
+    run_curve curve = {};
     struct stmt *row = reports_stmt(db, run->key, key, run->repeat == 0, INT32_MAX);
     while (stmt_next(row)) {
         vec_push(&curve, ((struct report_point){ col_i64(row, 0), col_i64(row, 2),
@@ -112,7 +112,7 @@ static bool is_at_likely_step(const struct run_reading *reading,
 static position_list last_counted(const struct run_reading *reading,
                                   const struct result_run *run)
 {
-    position_list positions = { 0 };
+    position_list positions = {};
     double last = run->value;
     if (isnan(run->value) || !has_own_latest(run)
         || !run_own_metric_read(reading->db, run, reading->key, READ_LAST, &last)
@@ -132,7 +132,7 @@ static position_list last_counted(const struct run_reading *reading,
 static position_list selected_positions(const struct run_reading *reading,
                                         const struct result_run *run)
 {
-    position_list positions = { 0 };
+    position_list positions = {};
     enum objective_read read = reading->read;
     size_t window = objective_read_window(read);
     if (read == READ_LAST) {
@@ -236,7 +236,7 @@ void run_metrics_each(const struct run_reading *reading,
             continue;
         }
         if (has_steps || !has_own_latest(run)) {
-            const position_list none = { 0 };
+            const position_list none = {};
             is_at_step = read_mean_at(db, run, col_i64(row, COL_KEY),
                                       has_steps ? &positions : &none, &value)
                          || !has_steps;

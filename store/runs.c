@@ -11,6 +11,7 @@
 #include <math.h>
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "core/continuation.h"
 #include "store/stored_results.h"
 
@@ -183,7 +184,7 @@ void runs_note(struct batch *batch, const struct record *record)
     if (record->key.attempt != 0) {
         struct attempt_change *attempt =
             attempt_change(batch, run, record->key.attempt);
-        attempt->seq = record->seq > attempt->seq ? record->seq : attempt->seq;
+        attempt->seq = MAX_OF(record->seq, attempt->seq);
         note_attempt(run, attempt, record);
     }
 }

@@ -18,17 +18,15 @@ bool home_is_shared(const char *home);
 
 /* Makes `home` a shared home. Its database is a copy of the SQLite file db_path, which
  * must have no writer; NULL: a new store. ERR_EXISTS: it is already shared. */
-enum err_code
-home_make_shared(const char *home, const char *db_path, struct err *err) MUST_USE;
+enum err_code home_make_shared(const char *home, const char *db_path, struct err *err);
 
 /* Before a home is opened for writing: a new home on a network file system becomes a
  * shared one, and so does a backup that was put there. ERR_UNSUPPORTED: it is a local
  * home of another machine. */
-enum err_code home_prepare(const char *home, struct err *err) MUST_USE;
+enum err_code home_prepare(const char *home, struct err *err);
 
 /* The holder of a shared home; holder_fini. */
-enum err_code
-home_holder(const char *home, struct holder *out, struct err *err) MUST_USE;
+enum err_code home_holder(const char *home, struct holder *out, struct err *err);
 
 /* Whether a live process holds a shared home. */
 bool home_is_held(const char *home);
@@ -36,11 +34,8 @@ bool home_is_held(const char *home);
 /* For the process that writes the home. In a shared home both functions are fenced:
  * they have no effect once another process has taken over (ERR_LOCKED), which may need
  * the files as they are. The paths contain a slash. */
-enum err_code home_rename_file(const char *home,
-                               const char *from,
-                               const char *to,
-                               struct err *err) MUST_USE;
 enum err_code
-home_remove_file(const char *home, const char *path, struct err *err) MUST_USE;
+home_rename_file(const char *home, const char *from, const char *to, struct err *err);
+enum err_code home_remove_file(const char *home, const char *path, struct err *err);
 
 #endif

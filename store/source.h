@@ -21,10 +21,8 @@ struct source {
 
 /* Opens `db` read-only. ERR_NOTFOUND: the home has no store. After an error too, both
  * need closing. */
-enum err_code source_open(const char *home,
-                          struct source *source,
-                          struct db *db,
-                          struct err *err) MUST_USE;
+enum err_code
+source_open(const char *home, struct source *source, struct db *db, struct err *err);
 void source_close(struct source *source);
 
 /* From now on, a change of the SQLite file `path` makes the source outdated. Two equal

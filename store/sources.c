@@ -13,6 +13,15 @@ static bool is_among(struct db *db, const char *run_id, uint64_t run)
     return stmt_i64(row, 0) != 0;
 }
 
+static bool has_run(struct db *db, const struct trial_source *source, uint64_t run)
+{
+    bool found = is_among(db, source->run, run);
+    for (size_t i = 0; i < source->seeds.len && !found; i++) {
+        found = is_among(db, source->seeds.ptr[i].run, run);
+    }
+    return found;
+}
+
 char *source_needed_by(struct db *db, uint64_t run)
 {
     struct stmt *row = stmt_use(db, SQL_UNFINISHED_CONTINUATIONS);
@@ -23,9 +32,8 @@ char *source_needed_by(struct db *db, uint64_t run)
         for (size_t i = 0;
              spec != NULL && spec->takes_files && i < spec->sources.len && id == NULL;
              i++) {
-            id = is_among(db, spec->sources.ptr[i].run, run)
-                     ? mem_strdup(col_text(row, 0))
-                     : NULL;
+            id = has_run(db, &spec->sources.ptr[i], run) ? mem_strdup(col_text(row, 0))
+                                                         : NULL;
         }
     }
     stmt_end(row);

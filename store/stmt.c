@@ -208,11 +208,9 @@ static void sql_param_matches(sqlite3_context *context, int len, sqlite3_value *
 }
 
 /* current_user(): the caller as the owner of sweeps; NULL for the home's owner. */
-static void current_user(sqlite3_context *context, int len, sqlite3_value **values)
+static void current_user(sqlite3_context *context, int, sqlite3_value **)
 {
     const struct db *db = sqlite3_user_data(context);
-    UNUSED(len);
-    UNUSED(values);
     sqlite3_result_text(context, db->user, -1, SQLITE_STATIC);
 }
 

@@ -38,6 +38,14 @@ struct sqlite3_stmt;
 /* The kind of an event that is no record, but refers to a change of the registry. */
 #define EVENT_REGISTRY     0
 #define SQL_EVENT_REGISTRY "0"
+/* Whether a row of `artifacts` is the config file that a trial or its repeat received.
+ * Such files often hold passwords. */
+#define SQL_IS_TRIAL_CONFIG                                                            \
+    "(path GLOB 'config/*' AND EXISTS (SELECT 1 FROM main.runs cr"                     \
+    " CROSS JOIN main.runs ct ON ct.id = iif(cr.kind = 2, cr.id, cr.parent)"           \
+    " CROSS JOIN main.sweeps cs ON cs.run = ct.parent"                                 \
+    " CROSS JOIN main.sweep_revisions cv ON cv.sweep = cs.id"                          \
+    " WHERE cr.id = artifacts.run AND instr(cv.text, 'config')))"
 
 #define SQL_HAS_USERS                                                                  \
     "EXISTS (SELECT 1 FROM subjects WHERE id > 0 AND name NOT GLOB '@*')"
@@ -83,25 +91,23 @@ void db_setup(void);
 /* How long a statement waits for another process's lock. */
 #define DB_BUSY_TIMEOUT_MS 5000
 /* Opens the file; it must exist. `readonly` connections cannot write. */
-enum err_code
-db_open(struct db *db, const char *path, bool readonly, struct err *err) MUST_USE;
+enum err_code db_open(struct db *db, const char *path, bool readonly, struct err *err);
 /* The same for writing, through the VFS of that name. */
 enum err_code
-db_open_vfs(struct db *db, const char *path, const char *vfs, struct err *err) MUST_USE;
+db_open_vfs(struct db *db, const char *path, const char *vfs, struct err *err);
 #define DB_VFS_NO_LOCKS no_locks_vfs()
 const char *no_locks_vfs(void);
 /* Opens the file read-only, without locks and without creating files beside it. Nobody
  * may write it meanwhile. */
-enum err_code
-db_open_unshared(struct db *db, const char *path, struct err *err) MUST_USE;
+enum err_code db_open_unshared(struct db *db, const char *path, struct err *err);
 /* Zeroed and half-opened connections are fine. */
 void db_close(struct db *db);
 
 /* Runs one or more statements without results. */
-enum err_code db_exec(struct db *db, const char *sql, struct err *err) MUST_USE;
+enum err_code db_exec(struct db *db, const char *sql, struct err *err);
 /* The number a statement of one row and column yields. */
 enum err_code
-db_number(struct db *db, const char *sql, int64_t *value_out, struct err *err) MUST_USE;
+db_number(struct db *db, const char *sql, int64_t *value_out, struct err *err);
 /* Translates a SQLite result code of the connection's last call. */
 enum err_code db_error(struct db *db, int rc, const char *doing, struct err *err);
 
@@ -123,14 +129,14 @@ void db_fail(struct db *db, enum err_code code, const char *fmt, ...) PRINTF_LIK
 /* The same when it was called already. */
 void db_note(struct db *db, enum err_code code);
 /* Gives the first failure and forgets it; &db->failure keeps it. */
-enum err_code db_end(struct db *db, struct err *err) MUST_USE;
+enum err_code db_end(struct db *db, struct err *err);
 
 /* ---- statements ---- */
 
 /* A statement of the caller's own, from text without anything of users in it; ready for
  * binding. */
 enum err_code
-stmt_open(struct stmt *stmt, struct db *db, const char *sql, struct err *err) MUST_USE;
+stmt_open(struct stmt *stmt, struct db *db, const char *sql, struct err *err);
 /* Ready for binding again. */
 void stmt_again(struct stmt *stmt);
 /* Zeroed ones are fine. */
@@ -160,9 +166,9 @@ int64_t stmt_i64(struct stmt *stmt, int64_t none);
 uint64_t stmt_u64(struct stmt *stmt); /* 0 without one */
 
 /* Runs a statement without rows, whatever failed before. */
-enum err_code stmt_run(struct stmt *stmt, struct err *err) MUST_USE;
+enum err_code stmt_run(struct stmt *stmt, struct err *err);
 /* Next row, or *row_out false at the end, when the statement is reset. */
-enum err_code stmt_row(struct stmt *stmt, bool *row_out, struct err *err) MUST_USE;
+enum err_code stmt_row(struct stmt *stmt, bool *row_out, struct err *err);
 /* Rows that the last insert, update or delete changed. */
 int db_changes(const struct db *db);
 /* Ends every statement that is not at its last row. */

@@ -15,6 +15,7 @@
 #include "base/ascii.h"
 #include "base/glob.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "store/access/access.h"
@@ -141,8 +142,11 @@ static enum err_code prepare_db(struct store *store, struct err *err)
     DB_TRY(db, point_table_open(db, &store->points, &db->failure));
     DB_TRY(db, db_number(db, "PRAGMA user_version", &version, &db->failure));
     store_prepare_schema(db);
-    if (db_ok(db) && version > 0 && version < migrate_version()
-        && change_notice != NULL) {
+    bool is_migrated = db_ok(db) && version > 0 && version < migrate_version();
+    if (is_migrated) {
+        migrated_copy_discard(store->home);
+    }
+    if (is_migrated && change_notice != NULL) {
         change_notice("migrated the home '%s' from store schema %lld to %lld; older "
                       "versions of winnow can no longer open it",
                       store->home, (long long)version, (long long)migrate_version());
@@ -273,7 +277,7 @@ enum err_code store_open_for(const char *home,
                              struct store **store_out,
                              struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     enum err_code code = open_once(home, dry_run, store_out, &why);
     while (code == ERR_FULL && reserve_release(home, RESERVE_FOR_WRITES)) {
         code = open_once(home, dry_run, store_out, &why);
@@ -351,9 +355,7 @@ void store_clean_logs(struct store *store, int64_t age_ms)
 
 void store_limit_logs(struct store *store, uint64_t bytes)
 {
-    store->logs.limit = bytes == 0                    ? LOG_BYTES_MAX
-                        : bytes < LOG_BYTES_MAX_LEAST ? LOG_BYTES_MAX_LEAST
-                                                      : bytes;
+    store->logs.limit = bytes == 0 ? LOG_BYTES_MAX : MAX_OF(LOG_BYTES_MAX_LEAST, bytes);
 }
 
 const char *store_home_id(const struct store *store)

@@ -44,13 +44,12 @@ struct sweep_experiments; /* store/sweep_experiments.h */
  * - ERR_UNSUPPORTED: see home_prepare in store/shared_home.h
  * - ERR_CORRUPT, ERR_IO, ERR_DENIED
  */
-enum err_code
-store_open(const char *home, struct store **store_out, struct err *err) MUST_USE;
+enum err_code store_open(const char *home, struct store **store_out, struct err *err);
 /* The same, but with `dry_run` an older home is left as it is, and changes are lost. */
 enum err_code store_open_for(const char *home,
                              bool dry_run,
                              struct store **store_out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* Process-wide: gets one line when a home is migrated or has changed its place. Call
  * before threads start.
  */
@@ -59,7 +58,7 @@ void store_report_changes(warn_fn *warn);
 /* An error once the home was deleted, moved or replaced, or a shared home was taken
  * over or has lost its working copy. A writer that lasts calls it before each write,
  * and every few seconds; any thread. */
-enum err_code store_check_held(const struct store *store, struct err *err) MUST_USE;
+enum err_code store_check_held(const struct store *store, struct err *err);
 /* Of a shared home, else NULL; borrowed. The first is on this machine and the second in
  * the home; other processes find both by home_holder. They last as long as the lease.
  */
@@ -83,11 +82,10 @@ const char *store_home_id(const struct store *store);
 
 /* The least run key not yet used. */
 enum err_code
-store_next_run_key(struct store *store, uint64_t *key_out, struct err *err) MUST_USE;
+store_next_run_key(struct store *store, uint64_t *key_out, struct err *err);
 
 /* The least key never given to a sweep. */
-enum err_code
-store_next_sweep(struct store *store, uint32_t *key_out, struct err *err) MUST_USE;
+enum err_code store_next_sweep(struct store *store, uint32_t *key_out, struct err *err);
 
 /* Applies records in order, in one transaction that is on disk when this returns
  * ERR_OK. Log bytes are written (not synced) before the commit; a piece or a point that
@@ -98,7 +96,7 @@ store_next_sweep(struct store *store, uint32_t *key_out, struct err *err) MUST_U
 enum err_code store_apply(struct store *store,
                           struct record *const *records,
                           size_t len,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* What a client of the tracking interface wants (core/tracking/endpoint.h). */
 struct track_op {
@@ -123,8 +121,7 @@ void track_op_destroy(struct track_op *op);
 const struct metric_batch *track_op_metrics(struct track_op *op);
 /* From {"endpoint": NAME, "request": {…}, "user"?: NAME} that somebody sent: checks it
  * all. */
-enum err_code
-track_op_parse(json_t *args, struct track_op **out, struct err *err) MUST_USE;
+enum err_code track_op_parse(json_t *args, struct track_op **out, struct err *err);
 
 /* A run that is removed for good, with all below it and their files: a sweep that has
  * ended, or a client's run. Or an experiment that was deleted and has no run left. */
@@ -153,15 +150,14 @@ struct store_batch {
     struct sweep_experiments *created; /* receives those of new sweeps; may be NULL */
     struct policy **policy; /* a reference, replaced by the current one; may be NULL */
 };
-enum err_code store_write(struct store *store,
-                          const struct store_batch *batch,
-                          struct err *err) MUST_USE;
+enum err_code
+store_write(struct store *store, const struct store_batch *batch, struct err *err);
 
 /* Carries out a request that only reads; appends the answer's JSON. */
 enum err_code store_read(struct store_reader *reader,
                          struct track_op *op,
                          struct strbuf *out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* Gives back, in order, every record that is kept as an event: all kinds but
  * REC_POINTS, REC_NOTES and REC_LOG. Then, for each attempt that has not ended, its
@@ -173,10 +169,8 @@ enum err_code store_read(struct store_reader *reader,
 typedef enum err_code (*store_replay_fn)(void *ctx,
                                          const struct record *record,
                                          struct err *err);
-enum err_code store_replay(struct store *store,
-                           store_replay_fn fn,
-                           void *ctx,
-                           struct err *err) MUST_USE;
+enum err_code
+store_replay(struct store *store, store_replay_fn fn, void *ctx, struct err *err);
 
 /* Whether the WAL is worth a checkpoint; asked after a batch, on the writer's thread.
  */
@@ -189,7 +183,7 @@ enum store_due store_checkpoint_due(const struct store *store);
 /* Moves committed pages from the WAL into the database, on the writer's thread between
  * two batches. What a reader holds up or store_checkpoint_cut ends is left for the next
  * time; that is no error. */
-enum err_code store_checkpoint(struct store *store, struct err *err) MUST_USE;
+enum err_code store_checkpoint(struct store *store, struct err *err);
 /* Ends a checkpoint under way soon, if there is one; from any thread, but not while a
  * batch may be under way. */
 void store_checkpoint_cut(struct store *store);
@@ -198,9 +192,8 @@ void store_checkpoint_cut(struct store *store);
  * read through a migrated copy. ERR_NOTFOUND: no store
  * there, or one that is being made this moment; ERR_VERSION and ERR_CORRUPT as
  * store_open. */
-enum err_code store_reader_open(const char *home,
-                                struct store_reader **out,
-                                struct err *err) MUST_USE;
+enum err_code
+store_reader_open(const char *home, struct store_reader **out, struct err *err);
 /* For a reader that answers many questions: from now on it keeps the trials of the
  * sweep that was asked about last, up to KEPT_BYTES_MAX. */
 void store_reader_keep(struct store_reader *reader);
@@ -208,11 +201,14 @@ void store_reader_close(struct store_reader *reader);
 /* Whether the reader will miss changes because it reads a copy, as of a shared or older
  * home, that has changed since. Then open another one. */
 bool store_reader_is_outdated(const struct store_reader *reader);
+/* A number that changes when another connection commits. */
+enum err_code
+store_reader_data_version(struct store_reader *reader, int64_t *out, struct err *err);
 /* Whether some process writes the home. */
 bool store_reader_is_held(const struct store_reader *reader);
 /* As store_home_id; owned. */
 enum err_code
-store_reader_home_id(struct store_reader *reader, char **out, struct err *err) MUST_USE;
+store_reader_home_id(struct store_reader *reader, char **out, struct err *err);
 
 /* Points of one metric of one attempt, of a range of its entries, in their order. */
 struct curve_ref {
@@ -228,18 +224,18 @@ struct curve_points {
 enum err_code store_curve(struct store *store,
                           const struct curve_ref *ref,
                           struct curve_points *out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 enum err_code store_reader_curve(struct store_reader *reader,
                                  const struct curve_ref *ref,
                                  struct curve_points *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 void curve_points_fini(struct curve_points *points);
 
 /* As store_replay, from one snapshot, also while the home is being written. */
 enum err_code store_reader_replay(struct store_reader *reader,
                                   store_replay_fn fn,
                                   void *ctx,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 /* A trial's place among those of its sweep. */
 struct siblings {
@@ -267,7 +263,7 @@ enum err_code store_siblings(struct store_reader *reader,
                              const uint32_t *number,
                              bool alone,
                              struct siblings *out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 void siblings_fini(struct siblings *siblings);
 /* As store_reader_replay, but of trials that do not matter nothing is given back except
  * what was the last event before a coordinator. */
@@ -275,7 +271,7 @@ enum err_code store_reader_replay_trial(struct store_reader *reader,
                                         const struct siblings *siblings,
                                         store_replay_fn fn,
                                         void *ctx,
-                                        struct err *err) MUST_USE;
+                                        struct err *err);
 
 /* clang-format off */
 /* Answers one look-up as JSON in the shapes of docs/reference/json.md. `args` is an
@@ -336,7 +332,7 @@ enum err_code store_query(struct store_reader *reader,
                           const char *verb,
                           const json_t *args,
                           json_t **result_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Where an answer goes as text. */
 struct store_text {
@@ -354,13 +350,13 @@ enum err_code store_query_text(struct store_reader *reader,
                                const char *verb,
                                const json_t *args,
                                const struct store_text *to,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* Some run has a file with these bytes (64 hex digits of their SHA-256). */
 enum err_code store_artifact_wanted(struct store_reader *reader,
                                     const char *hash,
                                     bool *wanted_out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 /* `quotas` is {sweep id: bytes}, or NULL. The largest value among the sweeps whose runs
  * or logged models have these bytes; 0: there is none. */
 uint64_t store_artifact_quota(struct store_reader *reader,
@@ -373,17 +369,15 @@ typedef void (*store_blob_fn)(void *ctx, const char *hash);
 enum err_code store_named_blobs(struct store_reader *reader,
                                 store_blob_fn fn,
                                 void *ctx,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* PRAGMA integrity_check and our own invariants (doctor). Appends one line a finding.
  */
-enum err_code store_audit(struct store_reader *reader,
-                          struct strbuf *findings,
-                          struct err *err) MUST_USE;
+enum err_code
+store_audit(struct store_reader *reader, struct strbuf *findings, struct err *err);
 
 /* Appends one line for each agent that is set aside: its name and why. */
-enum err_code store_agents_aside(struct store_reader *reader,
-                                 struct strbuf *lines,
-                                 struct err *err) MUST_USE;
+enum err_code
+store_agents_aside(struct store_reader *reader, struct strbuf *lines, struct err *err);
 
 #endif

@@ -54,10 +54,12 @@ void store_prepare_schema(struct db *db);
 /* ---- migrate.c ---- */
 
 /* Makes or moves the schema up to ours. ERR_VERSION when it is newer. */
-enum err_code migrate_up(struct db *db, struct err *err) MUST_USE;
+enum err_code migrate_up(struct db *db, struct err *err);
+/* Its part that applies core/spec/former_defaults.h, in its transaction. */
+void migrate_sweep_files(struct db *db);
 /* Checks that the file is a store of our schema or, *old_out, an earlier one; changes
  * nothing. */
-enum err_code migrate_check(struct db *db, bool *old_out, struct err *err) MUST_USE;
+enum err_code migrate_check(struct db *db, bool *old_out, struct err *err);
 /* The schema version this program writes. */
 int64_t migrate_version(void);
 
@@ -170,6 +172,8 @@ char *artifact_file(const char *home, const struct artifact_hash *hash) MUST_USE
 /* A run has a file with these bytes. */
 bool artifact_is_wanted(struct db *db, const struct artifact_hash *hash);
 
+/* Notes the record's receipt. False if its files have been taken before. */
+bool artifacts_note_receipt(struct store *store, const struct record *record);
 /* The record's attempt left this file. */
 void artifacts_put(struct store *store,
                    const struct record *record,
@@ -344,7 +348,7 @@ struct point_source {
 
 /* Gives the writer's connection that table; `source` says what is in it. */
 enum err_code
-point_table_open(struct db *db, struct point_source *source, struct err *err) MUST_USE;
+point_table_open(struct db *db, struct point_source *source, struct err *err);
 /* Inserts points of one run, best in the order of points_sort. One that is there
  * already (by key, step, attempt and seq) stays as it is. Gives the number of others.
  */
@@ -420,6 +424,7 @@ struct sweep_ref {
 void sweeps_insert(struct store *store, const struct record *record);
 void sweeps_edited(struct store *store, const struct record *record);
 void sweeps_project(struct store *store, const struct record *record);
+void sweeps_packing(struct store *store, const struct record *record);
 void sweeps_state(struct store *store, const struct record *record);
 /* ERR_NOTFOUND when there is no such sweep. */
 struct sweep_ref sweeps_ref(struct store *store, uint32_t sweep);
@@ -470,10 +475,8 @@ bool track_put_computed(struct store *store,
                         uint64_t run,
                         const char *key,
                         const char *value) MUST_USE;
-enum err_code track_read(struct db *db,
-                         struct track_op *op,
-                         struct strbuf *out,
-                         struct err *err) MUST_USE;
+enum err_code
+track_read(struct db *db, struct track_op *op, struct strbuf *out, struct err *err);
 
 /* ---- the writer ---- */
 
@@ -507,6 +510,6 @@ bool col_uuid(struct stmt *row, int column, char hex[33]);
 void store_warn_of_artifacts(const char *home);
 
 /* Commits the open transaction, or rolls it back after any failure. */
-enum err_code store_commit(struct store *store, struct err *err) MUST_USE;
+enum err_code store_commit(struct store *store, struct err *err);
 
 #endif

@@ -54,9 +54,8 @@ struct selected_run {
     uint64_t key;
 };
 
-static void put_selected(void *ctx, const char *name, double value, bool is_at_step)
+static void put_selected(void *ctx, const char *name, double value, bool)
 {
-    UNUSED(is_at_step);
     const struct selected_run *run = ctx;
     struct stmt *stmt = stmt_of(run->db, SQL_SELECTED_PUT, run->key);
     bind_text(stmt, name);

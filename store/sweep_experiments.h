@@ -31,11 +31,11 @@ void sweep_experiments_move(struct sweep_experiments *from,
 /* Adds the entries of all sweeps in the store. */
 enum err_code sweep_experiments_load(struct store *store,
                                      struct sweep_experiments *experiments,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 
 /* ERR_STATE if the sweep file `text` names a deleted experiment. Reads the home only if
  * the file names one. */
 enum err_code
-sweep_experiments_check(const char *home, const char *text, struct err *err) MUST_USE;
+sweep_experiments_check(const char *home, const char *text, struct err *err);
 
 #endif

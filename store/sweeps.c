@@ -13,6 +13,7 @@
 #include "base/owned.h"
 #include "base/text.h"
 #include "base/yaml.h"
+#include "core/gpu_share.h"
 #include "store/matrix.h"
 
 static enum run_status sweep_status(enum sweep_state state)
@@ -219,6 +220,12 @@ void sweeps_project(struct store *store, const struct record *record)
     put_sweep_tags(store, record->run_key, project->tags, project->tags_len);
 }
 
+void sweeps_packing(struct store *store, const struct record *record)
+{
+    const struct rec_note tag = { .name = TAG_GPUS_SHARING, .value = record->cause };
+    put_sweep_tags(store, record->run_key, &tag, 1);
+}
+
 void sweeps_state(struct store *store, const struct record *record)
 {
     struct sweep_ref ref = sweeps_ref(store, record->key.sweep);
@@ -248,7 +255,7 @@ void sweeps_state(struct store *store, const struct record *record)
 struct sweep_ref sweeps_ref(struct store *store, uint32_t sweep)
 {
     const struct sweep_ref *known = map_u64_get(&store->sweeps, sweep);
-    struct sweep_ref ref = { 0 };
+    struct sweep_ref ref = {};
     if (known != NULL) {
         return *known;
     }

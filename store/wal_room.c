@@ -22,11 +22,9 @@
 /* Of room that is left before more is made: most commits fit. */
 #define ROOM_BYTES_LEAST ((uint64_t)64 * 1024)
 
-static int on_commit(void *ctx, sqlite3 *db, const char *name, int pages)
+static int on_commit(void *ctx, sqlite3 *, const char *, int pages)
 {
     struct wal_room *room = ctx;
-    UNUSED(db);
-    UNUSED(name);
     /* It was begun anew, or a reader has kept it from that, and then some pages are
      * looked at twice. */
     if (pages <= room->pages || room->copied) {

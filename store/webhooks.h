@@ -12,7 +12,7 @@
 
 /* An array of the ids of all webhooks. */
 enum err_code
-store_webhook_ids(struct store_reader *reader, json_t **out, struct err *err) MUST_USE;
+store_webhook_ids(struct store_reader *reader, json_t **out, struct err *err);
 
 /* {"name", "url", "secret", "entry"?}, with the first undelivered entry after `*after`.
  * If there is none, `*after` moves to the end of the log. ERR_NOTFOUND: the webhook was
@@ -21,6 +21,6 @@ enum err_code store_webhook_next(struct store_reader *reader,
                                  int64_t id,
                                  int64_t *after,
                                  json_t **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

@@ -2,7 +2,8 @@
 # Tests that take more than about 10 seconds on a busy machine run only in `scripts/test.sh --all`,
 # unless their feature has no other. They start first, so that a run does not end waiting for one.
 set_tests_properties(
-  sim storage_bucket teams_matrix web_analysis web_charts web_check web_experiments web_page web_prepare
+  sim storage_bucket teams_matrix web_analysis web_charts web_check web_experiments web_live web_page
+  web_plots web_prepare
   PROPERTIES COST 1000 LABELS slow)
 set_tests_properties(
   cluster_join commands_guides commands_tables first_sweep_pytorch first_sweep_xgboost http_page

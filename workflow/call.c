@@ -10,6 +10,7 @@
 #include "workflow/workflow.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "core/cause.h"
 #include "workflow/internal.h"
@@ -211,9 +212,9 @@ static enum err_code start_if_ready(struct call *self, size_t index, struct err 
 static enum err_code
 probe_stall(struct call *self, struct call_step *step, struct err *err)
 {
-    static const char *const stalls[] = { "resources", "no_agent",   "outdated",
-                                          "excluded",  "unprepared", "disk_full",
-                                          "secrets",   "other_user" };
+    static const char *const stalls[] = { "resources",  "no_agent",  "excluded",
+                                          "unprepared", "disk_full", "secrets",
+                                          "other_user" };
     const struct where *where = self->run.where;
     const char *id = json_str(step->record, "run");
     AUTO_JSON json_t *explanation = NULL;
@@ -387,14 +388,13 @@ static bool advance_step(struct call *self, size_t index)
 {
     struct call_step *step = &self->steps[index];
     struct mono now = clock_mono();
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = ERR_OK;
     if (step->state == STEP_WAITING) {
         code = start_if_ready(self, index, &err);
     } else if (step->state == STEP_RUNNING && !mono_before(now, step->poll_at)) {
         int64_t pause_ms = mono_diff_ms(now, step->started) / POLL_SHARE;
-        step->poll_at =
-            mono_add_ms(now, pause_ms < POLL_MS_MAX ? pause_ms : POLL_MS_MAX);
+        step->poll_at = mono_add_ms(now, MIN_OF(pause_ms, POLL_MS_MAX));
         code = definition_of(self, index)->kind == STEP_CHECK
                    ? poll_check(self, index, &err)
                    : poll_sweep(self, index, &err);
@@ -436,7 +436,7 @@ size_t call_count(const struct call *self, enum step_state state)
 
 static enum err_code run_passes(struct call *self, struct err *err)
 {
-    struct mono give_up_at = { 0 }; /* zero: the last request succeeded */
+    struct mono give_up_at = {}; /* zero: the last request succeeded */
     for (;;) {
         bool is_served = true;
         for (size_t i = 0; i < self->len && is_served; i++) {
@@ -473,7 +473,7 @@ enum err_code call_run_steps(struct call *self, struct err *err)
     for (size_t i = 0; i < self->len; i++) {
         /* Report what has ended meanwhile: a check may even have moved its alias. */
         struct call_step *step = &self->steps[i];
-        struct err ignored = { 0 };
+        struct err ignored = {};
         if (step->check != NULL) {
             IGNORE_ERR(join_check(self, step, &ignored),
                        "the next call repeats the check");

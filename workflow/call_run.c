@@ -56,7 +56,7 @@ static char *claim_path(const struct call_run *self, const char *token)
 static void end_killed_calls(const struct call_run *self, const char *workflow)
 {
     AUTO_JSON json_t *runs = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     char *filter = mem_printf(
         "kind = 'run' and status = 'RUNNING' and tags.`" TAG_CALL "` = '%s'", workflow);
     IGNORE_ERR(resolver_search(self->resolver, filter, KILLED_CALLS_MAX, &runs, &err),
@@ -209,7 +209,7 @@ void call_run_fini(struct call_run *self)
 json_t *call_run_find(const struct where *where, const char *ref)
 {
     AUTO_JSON json_t *run = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     bool found = where_ask(where, "show", "ref", ref, &run, &err) == ERR_OK
                  && json_str(json_object_get(run, "tags"), TAG_CALL) != NULL;
     return found ? mem_take(&run) : NULL;

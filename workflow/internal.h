@@ -38,14 +38,14 @@ struct check_step_config {
 };
 
 /* Finds the mistakes in `check` that do not depend on the model or the data. */
-enum err_code check_step_validate(const json_t *keys, struct err *err) MUST_USE;
+enum err_code check_step_validate(const json_t *keys, struct err *err);
 
 /* *result_out is {passed, deferred, reused, run, model, reason, warnings, check}: `run`
  * is the evaluation's sweep, and `check` is what `models check -o json` prints.
  * ERR_CLOSED: an evaluation must run, and there is no coordinator. */
 enum err_code check_step_run(const struct check_step_config *config,
                              json_t **result_out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* ---- check_thread.c: runs a check step on its own thread, so that other steps
  * continue.
@@ -58,14 +58,14 @@ enum err_code check_thread_start(const struct call_run *call,
                                  size_t index,
                                  struct check_pass pass,
                                  struct check_thread **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 bool check_thread_is_done(struct check_thread *self);
 /* The id of the evaluation that it is waiting for (owned); NULL: none. */
 char *check_thread_sweep(struct check_thread *self) MUST_USE;
 /* Interrupts the check unless it is done, and frees it. Results as of check_step_run.
  */
 enum err_code
-check_thread_join(struct check_thread *self, json_t **out, struct err *err) MUST_USE;
+check_thread_join(struct check_thread *self, json_t **out, struct err *err);
 
 /* ---- step_warnings.c: adds to the `warnings` of a step's record. Blocking. */
 

@@ -64,7 +64,7 @@ void step_store_inputs(const struct call_run *call)
 {
     const struct workflow_file *file = resolver_file(call->resolver);
     const struct workflow *workflow = file->workflow;
-    struct err err = { 0 };
+    struct err err = {};
     for (size_t i = 0; i < workflow->len; i++) {
         const struct step *step = &workflow->steps[i];
         for (size_t k = 0; k < step->inputs.len; k++) {
@@ -150,7 +150,7 @@ void step_sweep_explain(struct resolver *resolver,
     AUTO_JSON json_t *page = NULL;
     AUTO_JSON json_t *trial = NULL;
     AUTO_STRBUF struct strbuf text = STRBUF_INIT((size_t)4 * ERR_MSG_SIZE);
-    struct err err = { 0 };
+    struct err err = {};
     json_t *args = json_object_with("sweep", json_text(sweep, "id"));
     /* A sweep that paused itself names its first failure since it was last resumed. */
     AUTO_FREE char *filter =

@@ -43,7 +43,7 @@ void step_warn_of_code(struct call *call, struct call_step *step)
 static json_t *show(struct call *call, const char *ref)
 {
     json_t *sweep = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     IGNORE_ERR(resolver_query(call->run.resolver, "show", json_object_with("ref", ref),
                               &sweep, &err),
                "the result stands without its warnings");

@@ -30,7 +30,7 @@ bool workflow_file_is(const char *path);
 enum err_code workflow_file_read(const char *path,
                                  const struct spec_overrides *overrides,
                                  struct workflow_file *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* A step's sweep; `results` is as for step_text. Pin the workflow's inputs first. The
  * caller frees *file_out, also after an error; it borrows from `file`. */
@@ -39,7 +39,7 @@ enum err_code workflow_file_step(const struct workflow_file *file,
                                  json_t *const *results,
                                  struct spec_file *file_out,
                                  struct sweep_spec **spec_out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* A zeroed one is allowed. */
 void workflow_file_fini(struct workflow_file *file);
@@ -97,7 +97,7 @@ void resolved_step_fini(struct resolved_step *step);
 /* Reads and checks the file, and hashes its inputs. */
 enum err_code resolver_open(const struct resolver_config *config,
                             struct resolver **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* NULL allowed. */
 void resolver_close(struct resolver *self);
 void resolver_cleanup(struct resolver **self);
@@ -120,7 +120,7 @@ void resolver_set_result(struct resolver *self,
 enum err_code resolver_step(struct resolver *self,
                             size_t step,
                             struct resolved_step *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* Whether the finished sweep, a `show` object, ended on a smaller budget than the step
  * has. Replaces the step's decision. */
@@ -131,14 +131,11 @@ enum err_code resolver_query(struct resolver *self,
                              const char *verb,
                              json_t *args,
                              json_t **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* The newest `max` runs that match a filter, which it takes; none if there is no home.
  */
-enum err_code resolver_search(struct resolver *self,
-                              char *filter,
-                              int64_t max,
-                              json_t **out,
-                              struct err *err) MUST_USE;
+enum err_code resolver_search(
+    struct resolver *self, char *filter, int64_t max, json_t **out, struct err *err);
 /* Closes that connection, because the coordinator may have changed. */
 void resolver_disconnect(struct resolver *self);
 
@@ -164,10 +161,9 @@ void call_run_fini(struct call_run *self);
 void call_run_set_step(struct call_run *self, const char *name, const json_t *record);
 /* Creates the run if necessary, and writes the noted steps. Call it every few seconds.
  * The home must exist. */
-enum err_code call_run_flush(struct call_run *self, struct err *err) MUST_USE;
+enum err_code call_run_flush(struct call_run *self, struct err *err);
 /* The same, and ends the run with one of MLflow's statuses. */
-enum err_code
-call_run_end(struct call_run *self, const char *status, struct err *err) MUST_USE;
+enum err_code call_run_end(struct call_run *self, const char *status, struct err *err);
 
 /* If `ref` names the run of a call, its `show` object; else NULL. */
 json_t *call_run_find(const struct where *where, const char *ref) MUST_USE;
@@ -238,7 +234,7 @@ void call_init(struct call *self);
 void call_fini(struct call *self);
 /* Returns when all steps have ended, in whichever state, or the call cannot continue.
  * The caller then ends the run with call_run_end. */
-enum err_code call_run_steps(struct call *self, struct err *err) MUST_USE;
+enum err_code call_run_steps(struct call *self, struct err *err);
 size_t call_count(const struct call *self, enum step_state state);
 
 /* ---- step_sweep.c: requests about the sweep of a step. Blocking. */
@@ -247,7 +243,7 @@ size_t call_count(const struct call *self, enum step_state state);
 char *step_model_version(const json_t *model) MUST_USE;
 /* Makes the outputs that the step refers to available to agents. */
 enum err_code
-step_stage_inputs(const struct call_run *call, size_t index, struct err *err) MUST_USE;
+step_stage_inputs(const struct call_run *call, size_t index, struct err *err);
 /* Stores the inputs of all steps, so that a later step gets the version that was hashed
  * even if the file changes meanwhile. */
 void step_store_inputs(const struct call_run *call);
@@ -256,11 +252,11 @@ enum err_code step_sweep_submit(const struct call_run *call,
                                 size_t index,
                                 const struct resolved_step *step,
                                 json_t **out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* Records that --reuse accepted the sweep for the step's key. */
 enum err_code step_sweep_accept(const struct call_run *call,
                                 const struct resolved_step *step,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* Sets `reason` and `log` of the record of a step whose sweep has no result. */
 void step_sweep_explain(struct resolver *resolver,
                         const json_t *sweep,

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 #include "client/project/sources.h"
 #include "core/spec/input_spec.h"
@@ -118,7 +119,7 @@ validate_step(const struct workflow_file *file, size_t step, struct spec_faults 
     AUTO_FREE char *text =
         self->kind != STEP_CHECK ? step_text(workflow, step, NULL) : mem_strdup("");
     struct spec_faults found = { .len = 0 };
-    struct err fault = { 0 };
+    struct err fault = {};
     enum err_code code = self->kind == STEP_CHECK
                              ? check_step_validate(self->check, &fault)
                              : open_step(file, step, text, &sweep, &fault);
@@ -206,7 +207,7 @@ static void warn_of_lost_params(const struct workflow_file *file,
     const struct yaml_node *space = yaml_get(source->node, "space");
     AUTO_SPEC_FILE struct spec_file sweep = { .text = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *search = NULL;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (workflow_file_step(file, self->source, NULL, &sweep, &search, &ignored)
             != ERR_OK
         || search == NULL) {
@@ -231,7 +232,7 @@ static void warn_of_step(const struct workflow_file *file, size_t step, warn_fn 
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     struct spec_faults all = { .len = 0 };
     struct spec_warnings found;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (workflow_file_step(file, step, NULL, &sweep, &spec, &ignored) != ERR_OK
         || spec == NULL) {
         return;
@@ -252,6 +253,10 @@ static void warn_of_step(const struct workflow_file *file, size_t step, warn_fn 
     view.text = workflow->text;
     view.text_len = strlen(workflow->text);
     IGNORE_ERR(spec_file_warn(&view, spec, false, warn, &ignored), "it is not strict");
+    /* No error, because stored steps must still be reused. */
+    if (spec_file_check_params(&view, spec, &ignored) != ERR_OK) {
+        warn("%s", ignored.msg);
+    }
     if (workflow->steps[step].kind == STEP_REFIT) {
         warn_of_lost_params(file, step, &view, spec, warn);
     }
@@ -355,14 +360,14 @@ static void blame_overrides(const char *original,
         struct err *fault = &faults->list[i];
         const char *rest = step_error_text(fault, source);
         size_t at = 0;
-        size_t len = own.len < SPEC_FAULTS_MAX ? own.len : SPEC_FAULTS_MAX;
+        size_t len = MIN_OF(own.len, SPEC_FAULTS_MAX);
         while (at < len && strstr(own.list[at].msg, rest) == NULL) {
             at++;
         }
         if (at < len) {
             *fault = own.list[at];
         } else {
-            err_set(fault, fault->code, "--set: %s", rest);
+            (void)err_set(fault, fault->code, "--set: %s", rest);
         }
     }
 }
@@ -401,7 +406,7 @@ enum err_code workflow_file_read(const char *path,
     if (overrides->len > 0) {
         blame_overrides(strbuf_cstr(&original), source, path, real, &faults);
     }
-    size_t last = (faults.len < SPEC_FAULTS_MAX ? faults.len : SPEC_FAULTS_MAX) - 1;
+    size_t last = (MIN_OF(faults.len, SPEC_FAULTS_MAX)) - 1;
     for (size_t i = 0; i < last && overrides->warn != NULL; i++) {
         overrides->warn("%s", faults.list[i].msg);
     }

@@ -103,4 +103,4 @@ jobs:
       - run: scripts/toolchain.sh /usr/local
       - run: git config --system safe.directory '*'
       - run: scripts/bootstrap.sh build web test && scripts/build.sh release winnow winnow-trial
-      - run: scripts/compat.sh all
+      - run: scripts/compat.sh

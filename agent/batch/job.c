@@ -26,7 +26,7 @@ static char *query(const char *const *argv, const char *const *environment)
                                .environment = environment,
                                .timeout_ms = ASK_MS };
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     return command_run(&command, &out, &err) == ERR_OK ? mem_strdup(strbuf_cstr(&out))
                                                        : NULL;
 }
@@ -103,7 +103,7 @@ int64_t job_age_in_step_ms(void)
     }
     if (num_parse_i64(str_from(environ_or("SLURM_JOB_START_TIME", "")), &start_s)
         == ERR_OK) {
-        return max_i64(0, clock_wall().ms - start_s * MS_PER_S);
+        return MAX_OF(0, clock_wall().ms - start_s * MS_PER_S);
     }
     AUTO_FREE char *age = squeue_field("--format", "%M");
     return age != NULL ? squeue_time_ms(age) : 0;
@@ -132,7 +132,7 @@ static int64_t pbs_left_ms(const char *job)
         return limit_ms;
     }
     int64_t left_ms = (int64_t)mktime(&start) * MS_PER_S + limit_ms - clock_wall().ms;
-    return left_ms > 0 ? left_ms : 0; /* time in suspension does not count */
+    return MAX_OF(left_ms, 0); /* time in suspension does not count */
 }
 
 /* bjobs prints "HOURS:MINUTES L". L and X mark a limit, E a mere estimate. */

@@ -15,6 +15,7 @@
 #include "agent/engine/agent_core_internal.h"
 
 #include "base/limits.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/strbuf.h"
 
@@ -73,13 +74,13 @@ void core_said(struct agent_core *core)
 void core_arm(struct agent_core *core, struct attempt *attempt)
 {
     int64_t at = attempt->limit_at;
-    at = attempt->kill_at < at ? attempt->kill_at : at;
-    at = attempt->over_at < at ? attempt->over_at : at;
-    at = attempt->start_at < at ? attempt->start_at : at;
-    at = attempt->flush_at < at ? attempt->flush_at : at;
-    at = attempt->thin_at < at ? attempt->thin_at : at;
-    at = attempt->resend_at < at ? attempt->resend_at : at;
-    at = attempt->pace_at < at ? attempt->pace_at : at;
+    at = MIN_OF(attempt->kill_at, at);
+    at = MIN_OF(attempt->over_at, at);
+    at = MIN_OF(attempt->start_at, at);
+    at = MIN_OF(attempt->flush_at, at);
+    at = MIN_OF(attempt->thin_at, at);
+    at = MIN_OF(attempt->resend_at, at);
+    at = MIN_OF(attempt->pace_at, at);
     if (at == NEVER) {
         if (heap_node_is_queued(&attempt->timer)) {
             heap_remove(&core->timers, &attempt->timer);
@@ -374,8 +375,8 @@ static void on_restored(struct agent_core *core, const struct agent_ev_restored 
     attempt->started = attempt->started || ev->has_started;
     attempt->forgotten = ev->has_ended; /* until restore_done: its end is known */
     /* What is missing never came to the file, so it was acknowledged from memory, and
-     * all before it too. */
-    if (ev->first_seq > attempt->next_seq) {
+     * all before it too. So was all before recovered files whose numbers restart. */
+    if (ev->first_seq != attempt->next_seq) {
         report_ack(core, attempt, attempt->next_seq - 1);
     }
     report_restore(core, attempt, ev);
@@ -441,11 +442,11 @@ bool agent_core_deadline(const struct agent_core *core, struct mono *at_out)
 {
     const struct heap_node *node = heap_min(&core->timers);
     int64_t at = node != NULL ? node->key : NEVER;
-    at = core->hello_at < at ? core->hello_at : at;
-    at = core->beat_at < at ? core->beat_at : at;
-    at = core->exit_at < at ? core->exit_at : at;
+    at = MIN_OF(core->hello_at, at);
+    at = MIN_OF(core->beat_at, at);
+    at = MIN_OF(core->exit_at, at);
     int64_t blobs_at = blobs_deadline(core);
-    at = blobs_at < at ? blobs_at : at;
+    at = MIN_OF(blobs_at, at);
     at_out->ns = at;
     return at != NEVER;
 }
@@ -669,7 +670,7 @@ void agent_core_destroy(struct agent_core *core)
     if (core == NULL) {
         return;
     }
-    struct agent_effects scratch = { 0 };
+    struct agent_effects scratch = {};
     core->out = &scratch;
     attempts_each(core, attempt_fini);
     agent_effects_fini(&scratch);
@@ -770,7 +771,7 @@ static void attempt_check(const struct attempt *attempt, struct agent_core_count
 
 void agent_core_check(const struct agent_core *core)
 {
-    struct agent_core_counts sum = { 0 };
+    struct agent_core_counts sum = {};
     struct agent_core_counts have;
     agent_core_counts(core, &have);
     size_t pos = 0;

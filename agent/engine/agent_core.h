@@ -305,6 +305,11 @@ struct agent_ev_files {
     const struct agent_recovered *of; /* NULL: of the attempt with the event's serial */
 };
 
+static inline bool end_is_result(enum attempt_end end)
+{
+    return end == END_EXITED || end == END_PRUNED;
+}
+
 struct agent_ev_restored {
     struct attempt_key key;
     struct run_id run_id;
@@ -315,6 +320,7 @@ struct agent_ev_restored {
     size_t bytes;
     bool has_started;
     bool has_ended;
+    bool has_result;   /* see end_is_result */
     uint64_t log_size; /* of its log file, 0: none */
 };
 

@@ -141,6 +141,7 @@ struct attempt {
     double *x;
     size_t x_len;
     uint64_t gpu_mask;
+    uint32_t gpu_level; /* as in msg_assign */
     uint32_t revision;
 
     bool launched;         /* START was asked for */

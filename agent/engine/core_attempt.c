@@ -12,6 +12,7 @@
  * Does not know: processes, reports' bytes, messages. */
 #include "agent/engine/agent_core_internal.h"
 
+#include "base/minmax.h"
 #include "base/num.h"
 #include "core/cause.h"
 
@@ -209,8 +210,7 @@ void attempt_close(struct agent_core *core,
         core_effect(core, AGENT_FX_LEAVE)->serial = attempt->serial;
     }
     attempt_move(core, attempt, ATTEMPT_ENDED);
-    attempt->has_result =
-        ending->ended.end == END_EXITED || ending->ended.end == END_PRUNED;
+    attempt->has_result = end_is_result(ending->ended.end);
     attempt->limit_at = NEVER;
     attempt->kill_at = NEVER;
     attempt->start_at = NEVER;
@@ -291,7 +291,7 @@ static int64_t save_wait_ms(const struct attempt *attempt)
     if (attempt->stop == ATTEMPT_STOP_FENCED || (is_pruned && !attempt->keeps_files)) {
         return 0;
     }
-    return ms > attempt->grace_ms ? ms : attempt->grace_ms;
+    return MAX_OF(ms, attempt->grace_ms);
 }
 
 void attempt_stop(struct agent_core *core,
@@ -466,6 +466,8 @@ void on_exec_failed(struct agent_core *core,
     if ((ev->never || ev->gone) && attempt->stop != ATTEMPT_STOP_NONE) {
         ending.ended.end = end_of_stop(attempt->stop);
         cause = attempt->stop_cause;
+    } else if (cause_is(cause, CAUSE_CODE_EDITED)) {
+        ending.ended.end = END_CANCELLED; /* which uses no retry */
     }
     ending.cause = ev->full ? mem_printf("%s: %s", cause_text(CAUSE_NO_SPACE), cause)
                             : mem_strdup(cause);

@@ -20,6 +20,7 @@
  * ever out. */
 #include "agent/engine/agent_core_internal.h"
 
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "base/provisional_hash.h"
 #include "base/str.h"
@@ -230,8 +231,8 @@ static void blob_offer(struct agent_core *core, struct blob *blob)
 static void blob_send(struct agent_core *core, struct blob *blob, uint64_t room)
 {
     uint64_t len = blob->size - blob->sent;
-    len = len < AGENT_BLOB_PIECE_MAX ? len : AGENT_BLOB_PIECE_MAX;
-    len = len < room ? len : room;
+    len = MIN_OF(len, AGENT_BLOB_PIECE_MAX);
+    len = MIN_OF(len, room);
     struct agent_fx_blob *fx = blob_effect(core, AGENT_FX_BLOB_SEND, blob->hash);
     fx->size = blob->size;
     fx->offset = blob->sent;
@@ -326,7 +327,7 @@ int64_t blobs_deadline(const struct agent_core *core)
     }
     LIST_FOREACH (node, &core->blobs_open) {
         const struct blob *blob = container_of(node, struct blob, node);
-        at = blob->silent_at < at ? blob->silent_at : at;
+        at = MIN_OF(blob->silent_at, at);
     }
     if (!list_is_empty(&core->blobs_deferred) && core->deferred_until < at) {
         at = core->deferred_until;

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 uint32_t cpu_set_count(const struct cpu_set *set)
 {
@@ -54,7 +55,7 @@ void cpu_pool_init(struct cpu_pool *pool, const struct cpu_place *places, size_t
 void cpu_pool_fini(struct cpu_pool *pool)
 {
     mem_free(pool->places);
-    *pool = (struct cpu_pool){ 0 };
+    *pool = (struct cpu_pool){};
 }
 
 /* Places [from, to) that are one node's or one core's. */
@@ -71,7 +72,7 @@ static bool is_same(const struct cpu_place *a, const struct cpu_place *b, bool c
 /* The node (or core) within the span that has most CPUs free, the first of several. */
 static struct span freest(const struct cpu_pool *pool, struct span within, bool core)
 {
-    struct span best = { 0 };
+    struct span best = {};
     size_t at = within.from;
     while (at < within.to) {
         struct span one = { .from = at };
@@ -113,7 +114,7 @@ bool cpu_pool_take(struct cpu_pool *pool, uint32_t n, struct cpu_set *out)
     while (n > 0) {
         struct span node = freest(pool, (struct span){ .to = pool->len }, false);
         ASSERT(node.free > 0);
-        for (uint32_t left = node.free < n ? node.free : n; left > 0;) {
+        for (uint32_t left = MIN_OF(node.free, n); left > 0;) {
             uint32_t taken = core_take(pool, freest(pool, node, true), left, out);
             ASSERT(taken > 0);
             left -= taken;

@@ -5,6 +5,7 @@
 #include "agent/engine/core_fetch.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 
 void fetch_flow_init(struct fetch_flow *flow, uint64_t size, uint64_t have)
 {
@@ -42,7 +43,7 @@ bool fetch_flow_ask(struct fetch_flow *flow,
 static void adapt(struct fetch_flow *flow, struct mono now, int64_t asked_at)
 {
     int64_t took = now.ns - asked_at;
-    flow->quickest_ns = took < flow->quickest_ns ? took : flow->quickest_ns;
+    flow->quickest_ns = MIN_OF(took, flow->quickest_ns);
     if (took - flow->quickest_ns > FETCH_QUEUE_MS * NS_PER_MS) {
         if (asked_at >= flow->narrowed_at) { /* else it was acted on already */
             flow->width = flow->width * 3 / 4 > 0 ? flow->width * 3 / 4 : 1;

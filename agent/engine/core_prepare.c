@@ -114,7 +114,7 @@ static void fail_waiting(struct agent_core *core,
                          struct sweep_revision *revision,
                          const char *cause)
 {
-    AUTO_VEC VEC(struct attempt *) had_slots = { 0 };
+    AUTO_VEC VEC(struct attempt *) had_slots = {};
     size_t pos = 0;
     void *value = NULL;
     while (map_u64_next(&core->by_serial, &pos, NULL, &value)) {

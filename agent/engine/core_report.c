@@ -14,6 +14,7 @@
 
 #include "agent/mirror/mirror.h"
 #include "base/json.h"
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "core/entry.h"
 #include "core/tracking/endpoint.h"
@@ -54,7 +55,7 @@ static void entries_fini(struct agent_entries *own)
 static void batch_fini(struct batch *batch)
 {
     entries_fini(&batch->own);
-    *batch = (struct batch){ 0 };
+    *batch = (struct batch){};
 }
 
 /* Takes the text, which lives as long as the report. */
@@ -115,7 +116,7 @@ static struct agent_report *batch_take(struct attempt *attempt)
     report->said.notes = (struct rec_notes){ own->notes.ptr, own->notes.len };
     report->said.posted = own->posted.ptr;
     report->said.posted_len = own->posted.len;
-    *batch = (struct batch){ 0 };
+    *batch = (struct batch){};
     return report;
 }
 
@@ -204,7 +205,7 @@ pace_passes(struct agent_core *core, struct attempt *attempt, enum pace_user use
         core_arm(core, attempt);
         return false;
     }
-    attempt->paced = (attempt->paced > now ? attempt->paced : now) + pace_ns;
+    attempt->paced = (MAX_OF(attempt->paced, now)) + pace_ns;
     attempt->turn_until = now + NS_PER_MS * AGENT_PACE_TOGETHER_MS;
     attempt->turn_used = user;
     return true;
@@ -423,6 +424,7 @@ void report_restore(struct agent_core *core,
     unacked->last_seq = ev->last_seq;
     unacked->bytes = ev->bytes;
     attempt->next_seq = ev->last_seq + 1;
+    attempt->has_result |= ev->has_result;
     unacked_add(core, attempt, unacked);
 }
 
@@ -647,8 +649,8 @@ static void pump_logs(struct agent_core *core)
         struct list_node *node = list_first(&core->loggers);
         struct attempt *attempt = container_of(node, struct attempt, log_node);
         uint64_t len = attempt->log_size - attempt->log_sent;
-        len = len < AGENT_LOG_PIECE_MAX ? len : AGENT_LOG_PIECE_MAX;
-        len = len < room ? len : room;
+        len = MIN_OF(len, AGENT_LOG_PIECE_MAX);
+        len = MIN_OF(len, room);
         struct agent_effect *effect = core_effect(core, AGENT_FX_LOG_SEND);
         effect->serial = attempt->serial;
         effect->key = attempt->key;

@@ -364,6 +364,7 @@ void on_assign(struct agent_core *core, const struct msg_assign *ev)
     attempt->x = mem_dup(ev->x, ev->x_len * sizeof *ev->x);
     attempt->x_len = ev->x_len;
     attempt->gpu_mask = ev->gpu_mask;
+    attempt->gpu_level = ev->gpu_level;
     attempt->prefetch = ev->prefetch;
     attempt->fresh = ev->fresh;
     attempt->may_download = ev->may_download;

@@ -2,6 +2,8 @@
 /* lifetime.c – decides when an agent exits. */
 #include "agent/engine/lifetime.h"
 
+#include "base/minmax.h"
+
 /* A longer time between two decisions is a suspension. */
 #define SUSPENDED_MS 5000
 /* Connecting and preparing may take a tenth of a job, within these bounds. */
@@ -13,12 +15,12 @@ int64_t lifetime_lead_ms(const struct lifetime *lifetime)
     int64_t wanted_ms = lifetime->lead_ms > 0 ? lifetime->lead_ms : LIFETIME_SAVE_MS;
     int64_t most_ms =
         (lifetime->ends_ms - lifetime->begun_ms) / (lifetime->lead_ms > 0 ? 2 : 10);
-    return most_ms < wanted_ms ? most_ms : wanted_ms;
+    return MIN_OF(most_ms, wanted_ms);
 }
 
 static int64_t clamp_ms(int64_t ms, int64_t least, int64_t most)
 {
-    return ms < least ? least : ms > most ? most : ms;
+    return ms < least ? least : MIN_OF(most, ms);
 }
 
 bool lifetime_was_suspended(const struct lifetime *lifetime, int64_t now_ms)

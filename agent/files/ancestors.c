@@ -82,7 +82,7 @@ link_level(const struct ancestors *ancestors, size_t index, const char *inner)
             AUTO_FREE char *top = git_find_top(ancestors->end + strlen(ancestors->top));
             bool is_nearest = top != NULL && strlen(top) < strlen(original);
             git_stand_in_make(own, original,
-                              is_nearest ? ancestors->git : (struct git_snapshot){ 0 });
+                              is_nearest ? ancestors->git : (struct git_snapshot){});
         } else if (strcmp(entries.name, inner) != 0 && !is_system_directory(target)) {
             IGNORE_ERR(symlinkat(target, fd, entries.name),
                        "the program reports what it lacks");
@@ -92,7 +92,7 @@ link_level(const struct ancestors *ancestors, size_t index, const char *inner)
 
 enum err_code directory_restore(const char *path, mode_t mode, struct err *err)
 {
-    struct stat now = { 0 };
+    struct stat now = {};
     mode = (mode & 0777U) | S_IRWXU;
     if (lstat(path, &now) != 0 || !S_ISDIR(now.st_mode)) {
         if (fsx_remove_tree(path, err) != ERR_OK

@@ -121,8 +121,8 @@ static bool has_directory_links(const struct trial_manifest *manifest)
 artifact_plan artifact_plan_make(const struct trial_manifest *manifest,
                                  const struct sweep_spec *keeping)
 {
-    artifact_plan plan = { 0 };
-    struct map_str names = { 0 }; /* the first file with a name gets it */
+    artifact_plan plan = {};
+    struct map_str names = {}; /* the first file with a name gets it */
     bool leaves_links = keeping != NULL && has_directory_links(manifest);
     for (size_t i = 0; i < manifest->files.len; i++) {
         const struct trial_file *file = manifest->files.ptr[i];

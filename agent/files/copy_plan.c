@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "agent/helper/writes.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/git_top.h"
@@ -36,7 +37,7 @@ struct planner {
     bool has_file_status; /* the package has the modes and times of its files */
     struct copy_purpose purpose;
     struct project_ignore ignore;
-    struct paths code, written, growing; /* below the top */
+    struct paths code, written, growing, shared; /* below the top */
     VEC(struct listing) pending;
     uint64_t copied; /* weight of the files that were copied from large directories */
 };
@@ -112,7 +113,7 @@ static enum entry_size weigh_entry(struct planner *p,
         return SIZE_SMALL;
     }
     return entry_size_of(p->root, entry->path,
-                         shares_allowance ? &p->copied : &(uint64_t){ 0 });
+                         shares_allowance ? &p->copied : &(uint64_t){});
 }
 
 static struct entry_facts
@@ -221,6 +222,28 @@ static bool has_original(const struct copy_source *source)
            || (source->left_out != NULL && source->left_out->directory != NULL);
 }
 
+/* A program can create a file through a link, but no directory. */
+static enum err_code list_shared(struct planner *p, struct err *err)
+{
+    const struct project *project = &p->source->spec->project;
+    if (p->source->is_export || !has_original(p->source) || !fsx_is_dir(p->root)) {
+        return ERR_OK;
+    }
+    for (size_t i = 0; i < project->shared_len; i++) {
+        const char *given = project->shared[i];
+        const char *name = text_base_name(given);
+        AUTO_FREE char *dir =
+            mem_printf("%s/%.*s.", p->root, (int)(name - given), given);
+        if (fsx_mkdirs(dir, 0777, err) != ERR_OK) {
+            return err->code;
+        }
+        char *path = mem_strndup(given, strlen(given) - (name[0] == '\0'));
+        vec_push(&p->shared.all, path);
+        vec_push(&p->written.all, mem_strdup(path)); /* so its parents are no links */
+    }
+    return ERR_OK;
+}
+
 /* A package for this machine has no times and only the executable bit. */
 static void take_original_status(const struct planner *p, struct copy_entry *entry)
 {
@@ -266,6 +289,13 @@ static void
 add_entry(struct planner *p, const char *path, const char *source, struct listing in)
 {
     struct copy_entry entry = { .parent = in.directory };
+    if (text_is_one_of(path, (const char *const *)p->shared.all.ptr,
+                       p->shared.all.len)) {
+        entry.path = mem_strdup(path);
+        entry.source = mem_printf("%s" SHARED_LINK_MARK "%s", p->root, path);
+        push_placed(p, entry, AS_LINK, false);
+        return;
+    }
     bool is_installed = p->source->link_path != NULL && p->source->link_target == NULL
                         && strcmp(path, p->source->link_path) == 0;
     if (is_installed
@@ -335,6 +365,42 @@ add_unpackaged(struct planner *p, const char *path, const char *source, bool is_
     }
 }
 
+/* Adds those that the listing has not found, with their parents. */
+static enum err_code add_shared(struct planner *p, struct err *err)
+{
+    enum err_code code = list_pending(p, err);
+    for (size_t i = 0; i < p->shared.all.len; i++) {
+        const char *shared = p->shared.all.ptr[i];
+        for (size_t len = 1; code == ERR_OK && shared[len - 1] != '\0'; len++) {
+            if (shared[len] == '/' || shared[len] == '\0') {
+                AUTO_FREE char *path = mem_strndup(shared, len);
+                AUTO_FREE char *source = fsx_path_join(p->root, path);
+                add_unpackaged(p, path, source, false);
+                code = list_pending(p, err);
+            }
+        }
+    }
+    return code;
+}
+
+/* Such as a download, or a validation split that all trials must share. */
+static void add_new_entries(struct planner *p, size_t packaged)
+{
+    for (size_t i = 0; i < packaged; i++) {
+        const struct copy_entry *entry = p->plan->entries.ptr[i];
+        if (entry->kind != COPY_DIRECTORY) {
+            continue;
+        }
+        AUTO_FREE char *from = fsx_path_join(p->root, entry->path);
+        AUTO_DIR struct dir dir = dir_open(from);
+        while (dir_next(&dir)) {
+            AUTO_FREE char *path = fsx_path_join(entry->path, dir.name);
+            AUTO_FREE char *source = fsx_path_join(from, dir.name);
+            add_unpackaged(p, path, source, false);
+        }
+    }
+}
+
 /* The user's repository has the history too, unless it is at another commit. Owned. */
 static char *repository_top(const struct planner *p)
 {
@@ -381,6 +447,7 @@ static enum err_code list_entries(struct planner *p, struct err *err)
     if (list_pending(p, err) != ERR_OK) {
         return err->code;
     }
+    size_t packaged = p->plan->entries.len;
     for (size_t i = 0; source->package != NULL && i < source->left_out->entries.len;
          i++) {
         const struct left_out_entry *entry = &source->left_out->entries.ptr[i];
@@ -390,7 +457,10 @@ static enum err_code list_entries(struct planner *p, struct err *err)
     if (source->link_target != NULL) {
         add_unpackaged(p, source->link_path, source->link_target, false);
     }
-    return list_pending(p, err);
+    if (source->takes_new) {
+        add_new_entries(p, packaged);
+    }
+    return add_shared(p, err);
 }
 
 static struct copy_purpose purpose_of(const struct copy_source *source)
@@ -429,11 +499,13 @@ make_plan(struct copy_plan *plan, const struct copy_source *source, struct err *
         project_ignore_read(p.root, source->spec->project.workdir, &p.ignore, NULL),
         "then nothing is ignored");
     list_special_paths(&p);
-    enum err_code code = list_entries(&p, err);
+    enum err_code code = list_shared(&p, err);
+    code = code == ERR_OK ? list_entries(&p, err) : code;
     project_ignore_fini(&p.ignore);
     vec_destroy_all(&p.code.all, mem_free);
     vec_destroy_all(&p.written.all, mem_free);
     vec_destroy_all(&p.growing.all, mem_free);
+    vec_destroy_all(&p.shared.all, mem_free);
     vec_fini(&p.pending);
     mem_free(p.root);
     return code;
@@ -462,7 +534,7 @@ static bool refresh_entry(struct copy_entry *entry)
                            && now.st_size <= SOURCE_BYTES_MAX);
     if (keeps_place) {
         entry->status = now;
-        entry->stamp = (struct stamp){ 0 };
+        entry->stamp = (struct stamp){};
     }
     return keeps_place;
 }
@@ -503,7 +575,7 @@ enum err_code copy_plan_update(struct copy_plan *plan,
         return ERR_OK;
     }
     CLEANUP(copy_plan_fini) struct copy_plan old = *plan;
-    *plan = (struct copy_plan){ .entries = { 0 } };
+    *plan = (struct copy_plan){ .entries = {} };
     if (make_plan(plan, source, err) != ERR_OK) {
         copy_plan_fini(plan);
         return err->code;

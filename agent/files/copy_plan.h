@@ -17,6 +17,7 @@ struct copy_source {
     const char *growing[2]; /* directories that winnow fills, which are never copied */
     const char
         *destination; /* a directory on the copy's file system; NULL: a local disk */
+    bool takes_new; /* also what trials have added to `directory` since it was packed */
     bool is_export; /* no library protects the user's files there, so links are symbolic
                      */
 };
@@ -63,7 +64,7 @@ struct copy_plan {
  * still the same keep their stamps. */
 enum err_code copy_plan_update(struct copy_plan *plan,
                                const struct copy_source *source,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* NULL: none. */
 const struct copy_entry *copy_plan_find(const struct copy_plan *plan, const char *path);
 void copy_plan_fini(struct copy_plan *plan);
@@ -85,19 +86,19 @@ int copy_entry_list_added(const struct copy_plan *plan,
 enum err_code dataset_dir_link_missing(const struct copy_plan *plan,
                                        const struct copy_entry *entry,
                                        const char *dir,
-                                       struct err *err) MUST_USE;
+                                       struct err *err);
 void dataset_dir_destroy(struct dataset_dir *dataset);
 /* A hard link if possible, or else a symbolic one with the file's times. */
 enum err_code link_file(const struct copy_plan *plan,
                         const char *from,
                         int at,
                         const char *to,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* In work_copy.c: a copy for the user at `dir`, whose links are all symbolic. */
 enum err_code work_copy_export(const struct copy_source *source,
                                const char *dir,
                                struct copy_plan *plan_out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 #endif

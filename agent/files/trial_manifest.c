@@ -132,7 +132,7 @@ void manifest_note_error(struct trial_manifest *manifest, int error, const char 
 {
     if (error != 0 && error != ENOENT && error != ENOTDIR
         && manifest->err.code == ERR_OK) {
-        err_set_errno(&manifest->err, error, "cannot read '%s'", path);
+        (void)err_set_errno(&manifest->err, error, "cannot read '%s'", path);
     }
 }
 
@@ -199,8 +199,8 @@ void manifest_add_tree(struct trial_manifest *manifest, struct file_search searc
         }
         if (entries == search.entries_max
             || (entries == ENTRIES_MAX && search.since.tv_sec > 0)) {
-            err_set(&manifest->err, ERR_TOOBIG,
-                    "only the first %zu files were searched", entries);
+            (void)err_set(&manifest->err, ERR_TOOBIG,
+                          "only the first %zu files were searched", entries);
             return;
         }
     }
@@ -211,7 +211,7 @@ void manifest_add_tree(struct trial_manifest *manifest, struct file_search searc
 
 void manifest_add_entry(struct trial_manifest *manifest, struct file_search search)
 {
-    struct stat status = { 0 };
+    struct stat status = {};
     if (lstat(search.dir, &status) != 0) {
         int error = errno;
         manifest_note_error(manifest, error, search.dir);

@@ -61,6 +61,16 @@ void manifest_add_logged(struct trial_manifest *manifest,
                          const char *tmp_dir,
                          const struct write_scope *scope);
 
+/* Sets of real paths, without tools' files and those that were only updated. */
+struct logged_paths {
+    struct map_str written, read_back;
+    struct map_str read; /* of others' new files: their size then, as int64_t */
+};
+
+/* Adds what the log has so far. False if there is no log. */
+bool write_log_read(const char *tmp_dir, const char *project, struct logged_paths *out);
+void logged_paths_fini(struct logged_paths *paths);
+
 /* Copies the strings. If the path is listed already, returns that entry. */
 struct trial_file *manifest_add_file(struct trial_manifest *manifest,
                                      enum file_place place,

@@ -284,7 +284,7 @@ make_entry(const struct work_copy *copy, struct copy_entry *entry, struct err *e
                    ? ERR_OK
                    : err_set_errno(err, errno, "cannot create link '%s'", path);
     }
-    struct err why = { 0 };
+    struct err why = {};
     bool is_done = fsx_copy_file(entry->source, path, &why) == ERR_OK
                    || (entry->may_change && !fsx_exists(entry->source));
     struct stat made;
@@ -338,7 +338,7 @@ start_again(struct work_copy *copy, const struct copy_source *source, struct err
         return err->code;
     }
     IGNORE_ERR(fsx_remove_tree(aside, NULL), "it is out of the way");
-    *err = (struct err){ 0 };
+    *err = (struct err){};
     copy->is_used = false;
     copy_plan_fini(&copy->plan);
     return copy_plan_update(&copy->plan, source, err) == ERR_OK
@@ -537,7 +537,7 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
 {
     AUTO_FREE char *dir = fsx_path_join(parent, WORK_COPIES_PREFIX "XXXXXX");
     if (mkdtemp(dir) == NULL) {
-        err_set_errno(err, errno, "cannot make a folder in '%s'", parent);
+        (void)err_set_errno(err, errno, "cannot make a folder in '%s'", parent);
         return NULL;
     }
     struct work_copies *copies = mem_alloc(sizeof *copies);

@@ -30,8 +30,7 @@ void ancestors_init(struct ancestors *ancestors, const char *top, const char *or
 /* Changes the paths, for a tree that is renamed to `top`. */
 void ancestors_move(struct ancestors *ancestors, const char *top);
 /* Creates the directories, or undoes what an attempt did to them. */
-enum err_code ancestors_make(const struct ancestors *ancestors,
-                             struct err *err) MUST_USE;
+enum err_code ancestors_make(const struct ancestors *ancestors, struct err *err);
 /* Call once `end` exists. */
 void ancestors_stamp(struct ancestors *ancestors);
 /* Whether no entry was added, replaced or removed since ancestors_stamp. */
@@ -41,8 +40,7 @@ void ancestors_list_changes(const struct ancestors *ancestors,
                             struct trial_manifest *manifest);
 void ancestors_fini(struct ancestors *ancestors);
 /* Makes `path` a real, writable directory, in place of any other kind of entry. */
-enum err_code
-directory_restore(const char *path, mode_t mode, struct err *err) MUST_USE;
+enum err_code directory_restore(const char *path, mode_t mode, struct err *err);
 
 /* ---- work_copy.c: copies of a project, one for each running attempt.
  *
@@ -94,13 +92,13 @@ bool work_copy_is_made(const struct work_copy *copy);
 /* Makes it; any thread. */
 enum err_code work_copy_make(struct work_copy *copy,
                              const struct copy_source *source,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* Replaces the file at this absolute path, which then counts as unchanged. So it must
  * be done for each attempt. Any thread. */
 enum err_code work_copy_replace(struct work_copy *copy,
                                 const char *path,
                                 struct str bytes,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* After the attempt: true if it is quickly seen to have changed nothing. */
 bool work_copy_is_plainly_unchanged(struct work_copy *copy);
 /* After the attempt: adds what it did to the copy and its parents. Any thread. */

@@ -120,11 +120,10 @@ static bool collides(const struct file_versions *set,
            || timespec_is_same(other->modified, version->modified);
 }
 
-static bool repeats(const struct file_versions *set,
+static bool repeats(const struct file_versions *,
                     const struct file_version *version,
                     const struct file_version *other)
 {
-    UNUSED(set);
     return other->hash == version->hash;
 }
 

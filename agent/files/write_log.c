@@ -55,6 +55,40 @@ add_record(struct trial_manifest *manifest, const char *head, const char *given)
     }
 }
 
+bool write_log_read(const char *tmp_dir, const char *project, struct logged_paths *out)
+{
+    AUTO_FREE char *path = mem_printf("%s" WRITES_SUFFIX, tmp_dir);
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(2 * WRITES_BYTES_MAX);
+    bool exists = fsx_read_file(path, &bytes, nullptr) != ERR_NOTFOUND;
+    struct str rest = { strbuf_cstr(&bytes), bytes.len };
+    struct str head;
+    struct str given;
+    while (str_split_next(&rest, '\0', &head) && head.len > 2
+           && str_split_next(&rest, '\0', &given)) {
+        struct str real = str_from(head.ptr + 2);
+        char action = head.ptr[0];
+        if (action == WRITES_READ_BACK && map_str_has(&out->written, real)) {
+            map_str_set(&out->read_back, real, nullptr);
+        } else if (action == WRITES_READ) {
+            int64_t size = strtoll(given.ptr, nullptr, 10);
+            mem_free(map_str_set(&out->read, real, mem_dup(&size, sizeof size)));
+        } else if ((action == WRITES_TRUNCATE || action == WRITES_TEMPORARY
+                    || action == WRITES_RENAME_TO)
+                   && path_kind_of(path_after_project(real.ptr, project))
+                          < NAME_SHARED) {
+            map_str_set(&out->written, real, nullptr);
+        }
+    }
+    return exists;
+}
+
+void logged_paths_fini(struct logged_paths *paths)
+{
+    map_str_fini(&paths->written);
+    map_str_fini(&paths->read_back);
+    map_str_destroy_all(&paths->read, mem_free);
+}
+
 void manifest_add_logged(struct trial_manifest *manifest,
                          const char *tmp_dir,
                          const struct write_scope *scope)
@@ -69,7 +103,9 @@ void manifest_add_logged(struct trial_manifest *manifest,
     while (str_split_next(&rest, '\0', &head) && head.len > 2
            && str_split_next(&rest, '\0', &given)) {
         const char *real = head.ptr + 2;
-        if (real[0] == '/' && (head.ptr[1] == WRITES_EXISTED || fsx_exists(real))
+        if (real[0] == '/' && head.ptr[0] != WRITES_READ_BACK
+            && head.ptr[0] != WRITES_READ
+            && (head.ptr[1] == WRITES_EXISTED || fsx_exists(real))
             && may_collide(manifest, real, scope)) {
             add_record(manifest, head.ptr, given.ptr);
         }

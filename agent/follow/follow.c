@@ -20,6 +20,7 @@
 #include "agent/follow/internal.h"
 #include "base/limits.h"
 #include "base/list.h"
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
@@ -118,12 +119,18 @@ struct follow {
 /* ---- reading ----------------------------------------------------------------------
  */
 
+/* Values are dated by their file, because the delay of a poll would pair them with the
+ * wrong save, or none. The limits are for a file server with another clock. */
 static struct metric_sink sink_of(const struct follow *follow, const struct file *file)
 {
     const char *name = strrchr(file->path, '/');
+    int64_t now_ms = clock_wall().ms;
+    int64_t written_ms =
+        file->seen.st_mtim.tv_sec * MS_PER_S + file->seen.st_mtim.tv_nsec / NS_PER_MS;
+    written_ms = MAX_OF(written_ms, now_ms - LOOK_MS);
     return (struct metric_sink){ .names = follow->config.names,
                                  .points = follow->config.points,
-                                 .time_ms = clock_wall().ms,
+                                 .time_ms = MIN_OF(written_ms, now_ms),
                                  .file = name != NULL ? name + 1 : file->path };
 }
 
@@ -139,7 +146,7 @@ static struct metric_file *reader_of(const struct follow *follow,
 
 static void keep_tail(struct file *file, const char *bytes, size_t n)
 {
-    size_t kept = n < TAIL_BYTES ? n : TAIL_BYTES;
+    size_t kept = MIN_OF(n, TAIL_BYTES);
     file->tail_len = kept;
     memcpy(file->tail, bytes + n - kept, kept);
 }
@@ -155,7 +162,7 @@ static bool tail_stands(const struct file *file, int fd)
 /* What is there before the program starts is from the trial's earlier attempts. */
 static bool is_resumed(const struct follow *follow)
 {
-    return follow->config.names->resumed && follow->config.names->follows_steps;
+    return follow->config.names->resumed;
 }
 
 static void read_again(const struct follow *follow, struct file *file)
@@ -446,7 +453,7 @@ static int by_age(const void *left, const void *right)
 static void
 add_by_age(struct follow *follow, const struct source *source, const glob_t *paths)
 {
-    AUTO_VEC VEC(struct found) files = { 0 };
+    AUTO_VEC VEC(struct found) files = {};
     for (size_t i = 0; i < paths->gl_pathc; i++) {
         struct stat now;
         const char *path = paths->gl_pathv[i];
@@ -465,7 +472,7 @@ add_by_age(struct follow *follow, const struct source *source, const glob_t *pat
 
 static void source_search(struct follow *follow, const struct source *source)
 {
-    glob_t found = { 0 };
+    glob_t found = {};
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): unsafe with ~ and locales that change */
     if (glob(source->pattern, 0, NULL, &found) != 0) {
         found.gl_pathc = 0;

@@ -43,7 +43,7 @@ struct follow_config {
 enum err_code follow_begin(struct follower *follower,
                            const struct follow_config *config,
                            struct follow **follow_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* The source `wandb`, borrowed; NULL if the sweep has none or `follow` is NULL. */
 struct wandb_source *follow_wandb(const struct follow *follow);
@@ -89,7 +89,7 @@ bool wandb_source_is_used(const struct sweep_spec *spec);
 enum err_code wandb_source_create(const struct sweep_spec *spec,
                                   const char *tmp_dir,
                                   struct wandb_source **source_out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* NULL allowed. */
 void wandb_source_destroy(struct wandb_source *source);
 

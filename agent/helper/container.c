@@ -26,6 +26,7 @@
 
 #include "agent/helper/protocol.h"
 #include "agent/helper/wire.h"
+#include "base/minmax.h"
 
 #define NS_PER_MS INT64_C(1000000)
 /* What `PROGRAM kill` gets of the grace, at most half of it. */
@@ -87,7 +88,7 @@ static void on_term(struct container *self)
         return;
     }
     int64_t room_ms = self->grace_ms / 2;
-    room_ms = room_ms < CONTAINER_KILL_MS ? room_ms : CONTAINER_KILL_MS;
+    room_ms = MIN_OF(room_ms, CONTAINER_KILL_MS);
     self->kill_ns = wire_mono_ns() + (self->grace_ms - room_ms) * NS_PER_MS;
 }
 
@@ -97,7 +98,7 @@ static int wait_signal(const struct container *self, const sigset_t *set)
     int signal = -1;
     while (signal < 0) {
         int64_t left = self->kill_ns - wire_mono_ns();
-        left = left > 0 ? left : 0;
+        left = MAX_OF(left, 0);
         struct timespec timeout = { .tv_sec = (time_t)(left / (1000 * NS_PER_MS)),
                                     .tv_nsec = (long)(left % (1000 * NS_PER_MS)) };
         bool timed = self->kill_ns != 0 && self->kill_ns != INT64_MAX;

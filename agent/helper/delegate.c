@@ -26,7 +26,7 @@ struct streams {
 static int ask_server(const char *link, struct streams *out)
 {
     struct sockaddr_un address = { .sun_family = AF_UNIX };
-    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof *out)] = { 0 };
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof *out)] = {};
     struct msghdr message = { .msg_control = control,
                               .msg_controllen = sizeof control };
     int server = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);

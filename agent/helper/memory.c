@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "agent/helper/wire.h"
+#include "base/minmax.h"
 
 #define NS_PER_MS INT64_C(1000000)
 /* Nobody fills memory faster than that, by page faults, on many cores together. */
@@ -78,7 +79,7 @@ static int64_t held(pid_t pid)
         return anonymous + shared;
     }
     int64_t all = rollup_bytes(text, "\nPss:");
-    return all >= 0 ? all : 0;
+    return MAX_OF(all, 0);
 }
 
 /* The part of its shared pages that is attributed to the process. */
@@ -90,7 +91,7 @@ static int64_t shared_part(pid_t pid)
     }
     int64_t part =
         rollup_bytes(text, "\nPss_Anon:") - rollup_bytes(text, "\nPrivate_Dirty:");
-    return part > 0 ? part : 0;
+    return MAX_OF(part, 0);
 }
 
 int64_t memory_held(const struct tree *tree, pid_t waiting)
@@ -114,13 +115,13 @@ static int64_t memory_resident(const struct tree *tree)
 
 static int64_t between(int64_t low, int64_t value, int64_t high)
 {
-    return value < low ? low : value > high ? high : value;
+    return value < low ? low : MIN_OF(high, value);
 }
 
 /* On a busy machine, the elapsed time would include that of other processes. */
 static int64_t cpu_time_ns(void)
 {
-    struct timespec used = { 0 };
+    struct timespec used = {};
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
     return (int64_t)used.tv_sec * 1000 * NS_PER_MS + used.tv_nsec;
 }
@@ -133,12 +134,12 @@ bool memory_watch_look(struct memory_watch *watch,
     int64_t bytes = memory_resident(tree);
     if (bytes > watch->limit_bytes) {
         bytes = memory_held(tree, waiting);
-        watch->max_bytes = bytes > watch->max_bytes ? bytes : watch->max_bytes;
+        watch->max_bytes = MAX_OF(bytes, watch->max_bytes);
     }
     int64_t now_ns = wire_mono_ns();
     int64_t left_ns = (watch->limit_bytes - bytes) / MEMORY_BYTES_PER_MS * NS_PER_MS;
     int64_t cost_ns = (cpu_time_ns() - begin_ns) * MEMORY_PAUSE_FACTOR;
     int64_t pause_ns = between(MEMORY_PAUSE_MIN_NS, left_ns, MEMORY_PAUSE_MAX_NS);
-    watch->next_ns = now_ns + (cost_ns > pause_ns ? cost_ns : pause_ns);
+    watch->next_ns = now_ns + (MAX_OF(cost_ns, pause_ns));
     return bytes > watch->limit_bytes;
 }

@@ -2,6 +2,8 @@
 /* preload.c - keeps a waiting Python process between attempts; see preload.h. */
 #include "agent/helper/preload.h"
 
+#include "base/minmax.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -66,7 +68,7 @@ bool preload_read_report(struct preload *preload, pid_t *trial)
     if (len < 0 && (errno == EAGAIN || errno == EINTR)) {
         return false;
     }
-    text[len > 0 ? len : 0] = '\0';
+    text[MAX_OF(len, 0)] = '\0';
     char *rest = text;
     pid_t forked = read_child(&rest);
     pid_t waiting = read_child(&rest);

@@ -96,7 +96,7 @@ void stale_copies_remove(const char *work_dir,
     if (fd < 0) {
         return;
     }
-    struct stat status = { 0 };
+    struct stat status = {};
     struct dirent **entries = NULL;
     bool is_ours = fstat(fd, &status) == 0 && status.st_uid == geteuid();
     int len = is_ours ? scandir(path, &entries, NULL, NULL) : 0;

@@ -42,6 +42,7 @@
 #include "agent/helper/tree.h"
 #include "agent/helper/wire.h"
 #include "base/compiler.h"
+#include "base/minmax.h"
 
 #define NS_PER_MS INT64_C(1000000)
 
@@ -113,7 +114,7 @@ struct child {
 
 static int64_t ns_min(int64_t a, int64_t b)
 {
-    return a < b ? a : b;
+    return MIN_OF(a, b);
 }
 
 /* A waiting process is not part of the attempt. */
@@ -283,7 +284,7 @@ static void read_launcher_report(struct subreaper *self)
         return;
     }
     self->start_ns = wire_mono_ns();
-    self->reaped = (struct rusage){ 0 };
+    self->reaped = (struct rusage){};
     int group_fd = self->job->fds[HELPER_FD_GROUP];
     if (group_fd >= 0) {
         /* If this fails, START's memory_bytes still apply. */
@@ -344,8 +345,7 @@ static void usage_add(struct rusage *sum, const struct rusage *more)
 {
     time_add(&sum->ru_utime, more->ru_utime);
     time_add(&sum->ru_stime, more->ru_stime);
-    sum->ru_maxrss =
-        more->ru_maxrss > sum->ru_maxrss ? more->ru_maxrss : sum->ru_maxrss;
+    sum->ru_maxrss = MAX_OF(more->ru_maxrss, sum->ru_maxrss);
     sum->ru_inblock += more->ru_inblock;
     sum->ru_oublock += more->ru_oublock;
     sum->ru_nvcsw += more->ru_nvcsw;
@@ -381,7 +381,7 @@ static bool leader_caught_term(const struct subreaper *self)
     if (fd >= 0) {
         close(fd);
     }
-    text[n > 0 ? n : 0] = '\0';
+    text[MAX_OF(n, 0)] = '\0';
     const char *caught = strstr(text, "SigCgt:");
     return caught != NULL
            && (strtoull(caught + strlen("SigCgt:"), NULL, 16) >> (SIGTERM - 1) & 1)
@@ -532,8 +532,7 @@ static void send_usage(struct subreaper *self)
     wire_head_set(&message.head, HELPER_USAGE, sizeof message);
     tree_walk(&self->tree, spared(self));
     held = memory_held(&self->tree, self->job->preload->waiting);
-    self->memory.max_bytes =
-        held > self->memory.max_bytes ? held : self->memory.max_bytes;
+    self->memory.max_bytes = MAX_OF(held, self->memory.max_bytes);
     message.tag = self->job->start.tag;
     message.memory_bytes = held;
     message.processes = (uint32_t)self->tree.n;

@@ -30,6 +30,7 @@
 #include "agent/helper/protocol.h"
 #include "agent/helper/wire.h"
 #include "base/compiler.h"
+#include "base/minmax.h"
 
 enum verbs_exit {
     VERBS_EXIT_OK = 0,
@@ -243,7 +244,7 @@ static bool address_fill(struct sockaddr_un *address, const char *path)
 static void timeout_set(int fd, int option, int64_t deadline_ns)
 {
     int64_t left_us = (deadline_ns - wire_mono_ns()) / 1000;
-    left_us = left_us > 1000 ? left_us : 1000; /* 0 would mean: for ever */
+    left_us = MAX_OF(left_us, 1000); /* 0 would mean: for ever */
     struct timeval left = { .tv_sec = left_us / 1000000, .tv_usec = left_us % 1000000 };
     setsockopt(fd, SOL_SOCKET, option, &left, sizeof left);
 }

@@ -12,7 +12,7 @@
 
 int64_t wire_mono_ns(void)
 {
-    struct timespec now = { 0 };
+    struct timespec now = {};
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
 }

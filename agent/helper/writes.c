@@ -3,11 +3,12 @@
  * files. Before each such call, it
  *
  *   - replaces a working copy's link to the user's file by a file of its own;
- *   - saves the user's file if an isolated trial is about to replace it all the same;
+ *   - saves the user's file if the trial is about to replace it all the same;
  *   - lists a file outside the copy in the trial's log (writes.h), if there is one;
  *   - and then saves its content below $WINNOW_KEEP, if that is set.
  *
- * In a trial with checkpoints, it also marks the files that are being written.
+ * In a trial with checkpoints, it also marks the files that are being written. In one
+ * that runs in the user's directory, it logs which of its files the program reads back.
  *
  * It may run in a signal handler, after vfork or inside malloc, so it neither allocates
  * nor locks. Variables are read at each call: a forked trial sets its own. For 64 bits
@@ -31,6 +32,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/minmax.h"
 #include "package/rules/entry_names.h"
 
 #pragma weak dlsym /* before glibc 2.34, only in programs that link libdl */
@@ -43,6 +45,7 @@ extern int libc_fclose(FILE *) __asm__("_IO_fclose") __attribute__((weak));
 #define UPDATE_ALWAYS_COPIED (64L << 20)
 #define UPDATE_COPIED_MAX    (4L << 30)
 #define FREE_SPACE_PARTS     10
+#define COPIED_MODES         (0777 | WRITES_OPEN_MODE)
 /* Path buffers take stack space only when they are needed. */
 #define NOINLINE __attribute__((noinline))
 
@@ -73,7 +76,7 @@ static bool join(char *path, const char *head, const char *tail)
 static bool read_link(int dir, const char *path, char *target)
 {
     ssize_t len = readlinkat(dir, path, target, PATH_MAX - 1);
-    target[len > 0 ? len : 0] = '\0';
+    target[MAX_OF(len, 0)] = '\0';
     return len > 0;
 }
 
@@ -142,6 +145,19 @@ static bool is_full(int error)
     return error == ENOSPC || error == EDQUOT || error == EFBIG;
 }
 
+/* By the time that the program exits, there may be space again. A short link needs
+ * none. */
+static NOINLINE void note_if_full(void)
+{
+    char note[PATH_MAX];
+    int error = errno;
+    if ((error == ENOSPC || error == EDQUOT)
+        && join(note, getenv("WINNOW_TMP"), NO_SPACE_NOTE)) {
+        syscall(SYS_symlinkat, ".", AT_FDCWD, note);
+    }
+    errno = error;
+}
+
 /* The program must not replace a file that could not be saved. */
 static void exit_if_full(const char *path)
 {
@@ -162,7 +178,7 @@ copy_beside(const char *from, const char *to, const struct stat *status, char *p
         return false;
     }
     int out = sys_open(AT_FDCWD, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-                       status->st_mode & 0777);
+                       status->st_mode & COPIED_MODES);
     if (out < 0) {
         exit_if_full(from);
         return false;
@@ -172,7 +188,7 @@ copy_beside(const char *from, const char *to, const struct stat *status, char *p
     do {
         sent = syscall(SYS_sendfile, out, in, NULL, status->st_size);
     } while (sent > 0 || (sent < 0 && errno == EINTR));
-    fchmod(out, status->st_mode & 0777);
+    fchmod(out, status->st_mode & COPIED_MODES);
     futimens(out, (struct timespec[]){ status->st_atim, status->st_mtim });
     close(in);
     if (close(out) != 0 || sent < 0) {
@@ -285,6 +301,9 @@ separate_link(int dir, const char *path, struct stat status, enum writes_action 
                     && needs_own_file(real, &status, truncates, buffer))
                    || (truncates && resolve(dir, path, O_NOFOLLOW, real)
                        && needs_own_file(real, &status, truncates, buffer));
+    if (is_link && truncates && follows_trial(real, buffer)) {
+        status.st_mode |= WRITES_OPEN_MODE;
+    }
     if (!is_link || !is_copied_for_update(real, status.st_size)
         || !copy_beside(real, real, &status, buffer)) {
         return false;
@@ -296,10 +315,16 @@ separate_link(int dir, const char *path, struct stat status, enum writes_action 
     return true;
 }
 
+static const char *users_project(void)
+{
+    const char *original = getenv("WINNOW_ORIGINAL");
+    return original != nullptr ? original : getenv(IN_PLACE_VARIABLE);
+}
+
 /* Caches and environments replace their files all the time. */
 static bool is_disposable(const char *real, char *buffer)
 {
-    const char *original = getenv("WINNOW_ORIGINAL");
+    const char *original = users_project();
     return path_kind_of(path_after_project(real, original != NULL ? original : "/"))
                >= NAME_HIDDEN
            || strncmp(real, "/sys/", 5) == 0
@@ -317,9 +342,8 @@ static NOINLINE void keep_users_file(int dir,
     char buffer[PATH_MAX];
     const char *sweep = getenv("WINNOW_SWEEP");
     if (sweep != NULL && resolve(dir, path, 0, real) && !is_disposable(real, buffer)
-        && join(buffer, getenv("WINNOW_ORIGINAL"), REPLACED_DIR)
-        && append(buffer, sweep) && append(buffer, real)
-        && keep(real, status, action, buffer)
+        && join(buffer, users_project(), REPLACED_DIR) && append(buffer, sweep)
+        && append(buffer, real) && keep(real, status, action, buffer)
         && join(buffer, getenv("WINNOW_TMP"), REPLACED_NOTE)) {
         syscall(SYS_symlinkat, real, AT_FDCWD, buffer);
     }
@@ -334,6 +358,12 @@ static NOINLINE void note_shared_update(int dir, const char *path)
     }
 }
 
+static NOINLINE bool is_shared_link(int dir, const char *path)
+{
+    char target[PATH_MAX];
+    return read_link(dir, path, target) && strstr(target, SHARED_LINK_MARK) != NULL;
+}
+
 static void isolate(int dir, const char *path, int flags, enum writes_action action)
 {
     struct stat status;
@@ -342,12 +372,13 @@ static void isolate(int dir, const char *path, int flags, enum writes_action act
         return;
     }
     bool is_link = S_ISLNK(status.st_mode) || status.st_nlink > 1;
+    bool is_private = is_link && !(opens && is_shared_link(dir, path));
     if ((opens && is_link && !sys_stat(dir, path, &status, 0))
         || !S_ISREG(status.st_mode)
-        || (opens && is_link && separate_link(dir, path, status, action))) {
+        || (opens && is_private && separate_link(dir, path, status, action))) {
         return;
     }
-    if (is_link && action == WRITES_UPDATE && !(flags & O_APPEND)
+    if (is_private && action == WRITES_UPDATE && !(flags & O_APPEND)
         && predates_sweep(&status)) {
         note_shared_update(dir, path);
     }
@@ -418,35 +449,59 @@ record(int log, int dir, const char *path, int flags, enum writes_action action)
     }
 }
 
-static NOINLINE int open_log(void)
+static NOINLINE int open_log(int flags)
 {
     char path[PATH_MAX];
     return join(path, getenv("WINNOW_TMP"), WRITES_SUFFIX)
-               ? sys_open(AT_FDCWD, path, O_RDWR | O_APPEND | O_CLOEXEC, 0)
+               ? sys_open(AT_FDCWD, path, O_RDWR | O_APPEND | O_CLOEXEC | flags, 0600)
                : -1;
+}
+
+static NOINLINE void record_read(int log, int fd, off_t size)
+{
+    char head[PATH_MAX + 32] = { WRITES_READ_BACK, WRITES_EXISTED };
+    char link[32];
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    if (!read_link(AT_FDCWD, link, head + 2)) {
+        return;
+    }
+    bool is_known = log_has(log, head + 2);
+    head[0] = is_known ? WRITES_READ_BACK : WRITES_READ;
+    if (is_known ? !log_has(log, head) : lseek(log, 0, SEEK_END) < READS_BYTES_MAX) {
+        size_t len = strlen(head) + 1;
+        len += (size_t)snprintf(head + len, 24, "%lld", (long long)size) + 1;
+        syscall(SYS_write, log, head, len);
+    }
+}
+
+/* Most files that a program reads are older than the sweep, and cost only the stat. */
+static void after_read(int fd)
+{
+    struct stat status;
+    int log = getenv(IN_PLACE_VARIABLE) != nullptr
+                      && sys_stat(fd, "", &status, AT_EMPTY_PATH)
+                      && S_ISREG(status.st_mode) && !predates_sweep(&status)
+                  ? open_log(O_CREAT)
+                  : -1;
+    if (log >= 0) {
+        record_read(log, fd, status.st_size);
+        close(log);
+    }
 }
 
 static void before(int dir, const char *path, int flags, enum writes_action action)
 {
     int error = errno;
     if (path != NULL
-        && (getenv("WINNOW_ORIGINAL") != NULL
-            || getenv("WINNOW_CHECKPOINT_DIR") != NULL)) {
+        && (users_project() != nullptr || getenv("WINNOW_CHECKPOINT_DIR") != NULL)) {
         isolate(dir, path, flags, action);
     }
-    int log = path != NULL ? open_log() : -1;
+    int log = path != NULL ? open_log(getenv(IN_PLACE_VARIABLE) ? O_CREAT : 0) : -1;
     if (log >= 0) {
         record(log, dir, path, flags, action);
         close(log);
     }
     errno = error;
-}
-
-static void before_open(int dir, const char *path, int flags)
-{
-    if ((flags & O_ACCMODE) != O_RDONLY) {
-        before(dir, path, flags, (flags & O_TRUNC) ? WRITES_TRUNCATE : WRITES_UPDATE);
-    }
 }
 
 /* ---- files that are being written ---- */
@@ -460,27 +515,77 @@ static bool has_writer_entry(int fd)
     return fd >= 0 && (size_t)fd < sizeof writers / sizeof *writers;
 }
 
+static bool set_mode(int dir, const char *path, mode_t mode)
+{
+    return syscall(SYS_fchmodat, dir, path, mode) == 0;
+}
+
+static bool may_begin_save(int flags)
+{
+    return (flags & O_ACCMODE) != O_RDONLY && (!(flags & O_APPEND) || (flags & O_TRUNC))
+           && getenv("WINNOW_CHECKPOINT_DIR") != nullptr;
+}
+
+/* The program may be ended inside the call that empties or creates a file, so the mark
+ * comes first. Returns it if it has set it, or if the new file must get it. */
+static NOINLINE mode_t mark_early(int dir, const char *path, int flags)
+{
+    char real[PATH_MAX];
+    char buffer[PATH_MAX];
+    struct stat status;
+    int error = errno;
+    bool marks =
+        sys_stat(dir, path, &status, 0)
+            ? (flags & (O_TRUNC | O_EXCL)) == O_TRUNC && S_ISREG(status.st_mode)
+                  && status.st_nlink == 1 && !(status.st_mode & WRITES_OPEN_MODE)
+                  && resolve(dir, path, 0, real) && follows_trial(real, buffer)
+                  && set_mode(dir, path, status.st_mode | WRITES_OPEN_MODE)
+            : errno == ENOENT && (flags & O_CREAT) && resolve_missing(dir, path, real)
+                  && follows_trial(real, buffer);
+    errno = error;
+    return marks ? WRITES_OPEN_MODE : 0;
+}
+
+static mode_t before_open(int dir, const char *path, int flags)
+{
+    if ((flags & O_ACCMODE) != O_RDONLY) {
+        before(dir, path, flags, (flags & O_TRUNC) ? WRITES_TRUNCATE : WRITES_UPDATE);
+    }
+    return path != nullptr && may_begin_save(flags) ? mark_early(dir, path, flags) : 0;
+}
+
+/* A file whose closing would not be seen loses its mark now. */
 static NOINLINE void mark_open(int fd)
 {
     char real[PATH_MAX];
     char buffer[PATH_MAX];
     struct stat status;
     (void)snprintf(buffer, sizeof buffer, "/proc/self/fd/%d", fd);
-    if (sys_stat(fd, "", &status, AT_EMPTY_PATH) && S_ISREG(status.st_mode)
-        && status.st_size == 0 && status.st_nlink == 1
-        && read_link(AT_FDCWD, buffer, real) && follows_trial(real, buffer)
-        && fchmod(fd, status.st_mode | WRITES_OPEN_MODE) == 0) {
+    if (!sys_stat(fd, "", &status, AT_EMPTY_PATH) || !S_ISREG(status.st_mode)
+        || status.st_size > 0
+        || (status.st_nlink != 1 && !(status.st_mode & WRITES_OPEN_MODE))
+        || !read_link(AT_FDCWD, buffer, real) || !follows_trial(real, buffer)) {
+        return;
+    }
+    if (!has_writer_entry(fd)) {
+        fchmod(fd, status.st_mode & ~WRITES_OPEN_MODE);
+    } else if (fchmod(fd, status.st_mode | WRITES_OPEN_MODE) == 0) {
         writers[fd] = getpid();
     }
 }
 
-static int after_open(int fd, int flags)
+/* `mark` is the result of before_open. */
+static int after_open(int fd, int dir, const char *path, int flags, mode_t mark)
 {
     int error = errno;
-    if ((flags & O_ACCMODE) != O_RDONLY && !(flags & O_APPEND) && has_writer_entry(fd)
-        && getenv("WINNOW_CHECKPOINT_DIR") != NULL) {
+    struct stat status;
+    if (fd >= 0 && (flags & O_ACCMODE) == O_RDONLY) {
+        after_read(fd);
+    } else if (fd >= 0 && may_begin_save(flags)) {
         mark_open(fd);
         error = 0; /* unmark must not see an older one */
+    } else if (mark != 0 && !(flags & O_EXCL) && sys_stat(dir, path, &status, 0)) {
+        set_mode(dir, path, status.st_mode & ~mark);
     }
     errno = error;
     return fd;
@@ -496,6 +601,7 @@ static void unmark(int fd)
 {
     struct stat status;
     writers[fd] = 0;
+    note_if_full();
     if (!is_full(errno) && sys_stat(fd, "", &status, AT_EMPTY_PATH)
         && S_ISREG(status.st_mode) && (status.st_mode & WRITES_OPEN_MODE)) {
         fchmod(fd, status.st_mode & ~WRITES_OPEN_MODE);
@@ -538,10 +644,10 @@ int open(const char *file, int oflag, ...)
     va_start(rest, oflag);
     mode_t mode = (oflag & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
     va_end(rest);
-    before_open(AT_FDCWD, file, oflag);
-    return after_open(next.open ? next.open(file, oflag, mode)
-                                : sys_open(AT_FDCWD, file, oflag, mode),
-                      oflag);
+    mode_t mark = before_open(AT_FDCWD, file, oflag);
+    return after_open(next.open ? next.open(file, oflag, mode | mark)
+                                : sys_open(AT_FDCWD, file, oflag, mode | mark),
+                      AT_FDCWD, file, oflag, mark);
 }
 
 int openat(int fd, const char *file, int oflag, ...)
@@ -550,10 +656,10 @@ int openat(int fd, const char *file, int oflag, ...)
     va_start(rest, oflag);
     mode_t mode = (oflag & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
     va_end(rest);
-    before_open(fd, file, oflag);
-    return after_open(next.openat ? next.openat(fd, file, oflag, mode)
-                                  : sys_open(fd, file, oflag, mode),
-                      oflag);
+    mode_t mark = before_open(fd, file, oflag);
+    return after_open(next.openat ? next.openat(fd, file, oflag, mode | mark)
+                                  : sys_open(fd, file, oflag, mode | mark),
+                      fd, file, oflag, mark);
 }
 
 int creat(const char *file, mode_t mode)
@@ -563,15 +669,25 @@ int creat(const char *file, mode_t mode)
 
 FILE *fopen(const char *filename, const char *modes)
 {
+    int flags = O_WRONLY | O_CREAT | (modes[0] == 'w' ? O_TRUNC : O_APPEND)
+                | (strchr(modes, 'x') ? O_EXCL : 0);
+    mode_t mark = 0;
     if (modes[0] != 'r') {
-        int flags = O_WRONLY | O_CREAT | (modes[0] == 'w' ? O_TRUNC : O_APPEND);
-        before_open(AT_FDCWD, filename, flags | (strchr(modes, 'x') ? O_EXCL : 0));
+        mark = before_open(AT_FDCWD, filename, flags);
     } else if (strchr(modes, '+') != NULL) {
         before_open(AT_FDCWD, filename, O_RDWR);
     }
+    if (mark != 0 && !(flags & O_EXCL)) { /* fopen takes no mode for a new file */
+        int created =
+            sys_open(AT_FDCWD, filename, O_WRONLY | O_CREAT | O_EXCL, 0666 | mark);
+        syscall(SYS_close, created);
+    }
     FILE *stream = (next.fopen ? next.fopen : libc_fopen)(filename, modes);
-    if (stream != NULL && modes[0] == 'w') {
-        after_open(fileno(stream), O_WRONLY);
+    if (modes[0] == 'w') {
+        after_open(stream != nullptr ? fileno(stream) : -1, AT_FDCWD, filename, flags,
+                   mark);
+    } else if (modes[0] == 'r' && stream != nullptr) {
+        after_open(fileno(stream), AT_FDCWD, filename, O_RDONLY, 0);
     }
     return stream;
 }
@@ -592,6 +708,8 @@ int fclose(FILE *stream)
     int flushed = is_marked(fd) ? fflush(stream) : 0;
     if (is_marked(fd) && flushed == 0) {
         unmark(fd);
+    } else if (flushed != 0) {
+        note_if_full();
     }
     return (next.fclose ? next.fclose : libc_fclose)(stream) | flushed;
 }
@@ -603,7 +721,7 @@ static int make_temporary(char *path, int suffix_len, int flags)
     if (fd >= 0) {
         before(AT_FDCWD, path, 0, WRITES_TEMPORARY);
     }
-    return after_open(fd, O_RDWR);
+    return after_open(fd, AT_FDCWD, path, O_RDWR, 0);
 }
 
 int mkstemp(char *template)

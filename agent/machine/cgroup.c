@@ -35,7 +35,7 @@ static struct str group_of(const char *groups, const char *controller)
             return fields;
         }
     }
-    return (struct str){ 0 };
+    return (struct str){};
 }
 
 /* A path of mountinfo, where "\040" is a space. */
@@ -67,7 +67,7 @@ struct mount {
 
 static bool mount_parse(struct str line, struct mount *out)
 {
-    struct str field[5] = { 0 };
+    struct str field[5] = {};
     size_t dash = str_find(line, STR_LIT(" - "));
     struct str before = str_sub(line, 0, dash);
     struct str after = str_sub(line, dash + 3, line.len);

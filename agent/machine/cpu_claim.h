@@ -31,7 +31,7 @@ size_t cpu_places_find(const struct resources_system *system,
 /* Claims as many CPUs as are offered. An error says why trials cannot be bound. */
 enum err_code cpu_claim_take(const struct resources_found *found,
                              struct cpu_claim *out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 void cpu_claim_release(struct cpu_claim *claim);
 
 /* Opens a lock file, or creates it for all Unix accounts; -1 on failure. */

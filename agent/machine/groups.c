@@ -93,7 +93,7 @@ static char *own_dir(const char *controller)
 {
     AUTO_STRBUF struct strbuf mounts = STRBUF_INIT(TEXT_BYTES_MAX);
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(TEXT_BYTES_MAX);
-    struct cgroup group = { 0 };
+    struct cgroup group = {};
     char *dir = NULL;
     if (cgroup_find(cgroup_read("/proc/self", "mountinfo", &mounts),
                     cgroup_read("/proc/self", "cgroup", &names), controller, &group)) {
@@ -141,8 +141,8 @@ static enum err_code children_enable(struct groups *groups, struct err *err)
     if (code == ERR_OK) {
         code = file_write(groups->dir, "cgroup.subtree_control", "+memory", err);
         if (code != ERR_OK && errno == EBUSY) {
-            err_set(err, code, "cgroup '%s' is shared with other processes",
-                    groups->dir);
+            (void)err_set(err, code, "cgroup '%s' is shared with other processes",
+                          groups->dir);
         }
     }
     if (code == ERR_OK) {
@@ -171,7 +171,7 @@ static struct groups *groups_open_as(int version, const char *name, struct err *
 {
     AUTO_FREE char *dir = own_dir(version == 2 ? "" : "memory");
     if (dir == NULL) {
-        err_set(err, ERR_NOTFOUND, "no memory cgroup is available");
+        (void)err_set(err, ERR_NOTFOUND, "no memory cgroup is available");
         return NULL;
     }
     struct groups *groups = mem_alloc(sizeof *groups);
@@ -196,7 +196,7 @@ struct groups *groups_open(const char *name, struct err *err)
     if (groups != NULL) {
         return groups;
     }
-    struct err first = { 0 };
+    struct err first = {};
     groups = groups_open_as(1, name, &first);
     if (groups != NULL || first.code != ERR_NOTFOUND) {
         *err = first; /* says more than that version 2 has no such controller */

@@ -25,7 +25,7 @@ enum err_code groups_make(struct groups *groups,
                           const char *attempt,
                           uint64_t memory_bytes,
                           int *fd_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 struct group_end {
     bool out_of_memory; /* the kernel killed something there */

@@ -59,7 +59,7 @@ bool limit_text_cpu_list(const char *text, struct cpu_set *out)
 {
     struct str rest = str_trim(str_from(text));
     struct str part;
-    *out = (struct cpu_set){ 0 };
+    *out = (struct cpu_set){};
     while (str_split_next(&rest, ',', &part)) {
         if (!range_add(part, out)) {
             return false;

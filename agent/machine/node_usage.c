@@ -26,7 +26,7 @@ bool node_ticks_parse(const char *text, struct node_ticks *out)
     struct str rest = str_from(text);
     struct str line;
     struct str word;
-    struct node_ticks ticks = { 0 };
+    struct node_ticks ticks = {};
     size_t field = 0;
     if (!str_split_next(&rest, '\n', &line) || !str_starts(line, STR_LIT("cpu "))) {
         return false;
@@ -48,7 +48,7 @@ bool node_ticks_parse(const char *text, struct node_ticks *out)
 static void look_at_cpus(struct node_usage *usage)
 {
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(TEXT_BYTES_MAX);
-    struct node_ticks now = { 0 };
+    struct node_ticks now = {};
     usage->cpu_percent = (double)NAN;
     if (fsx_read_file("/proc/stat", &buf, NULL) != ERR_OK
         || !node_ticks_parse(strbuf_cstr(&buf), &now)) {

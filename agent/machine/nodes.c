@@ -99,7 +99,7 @@ static bool next_number(struct numbers *numbers, struct list *list, char out[32]
  * before it. */
 static void add_item(struct list *list, struct str item)
 {
-    VEC(char *) open = { 0 };
+    VEC(char *) open = {};
     vec_push(&open, mem_strndup(item.ptr, item.len));
     while (open.len > 0) {
         AUTO_FREE char *text = open.ptr[0];

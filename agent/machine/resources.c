@@ -17,11 +17,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/gpu/gpu_list.h"
 #include "agent/machine/cgroup.h"
-#include "agent/machine/gpu_list.h"
 #include "agent/machine/limit_text.h"
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/sys/fsx.h"
 
@@ -63,7 +64,7 @@ static const char *variable(const struct resources_system *system, const char *n
 
 static struct cpu_set own_affinity(void)
 {
-    struct cpu_set out = { 0 };
+    struct cpu_set out = {};
     cpu_set_t set;
     CPU_ZERO(&set);
     if (sched_getaffinity(0, sizeof set, &set) != 0) {
@@ -99,7 +100,7 @@ static void find_cpus(const struct resources_system *system,
                       struct resources_found *found)
 {
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(TEXT_BYTES_MAX);
-    struct cpu_set online = { 0 };
+    struct cpu_set online = {};
     IGNORE_ERR(limit_text_cpu_list(
                    text_of(system, "/sys/devices/system/cpu/online", &buf), &online),
                "then there are none");
@@ -129,7 +130,7 @@ static void find_groups(const struct resources_system *system,
     text_of(system, "/proc/self/mountinfo", &mounts);
     text_of(system, "/proc/self/cgroup", &groups);
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        struct cgroup group = { 0 };
+        struct cgroup group = {};
         if (!cgroup_find(strbuf_cstr(&mounts), strbuf_cstr(&groups),
                          kinds[i].controller, &group)) {
             continue;
@@ -174,7 +175,7 @@ static uint32_t pbs_cpus(const struct resources_system *system, const char *host
     uint32_t said = cpus != NULL ? limit_text_count(cpus) : 0;
     uint32_t slots =
         nodes != NULL ? limit_text_host_slots(text_of(system, nodes, &buf), host) : 0;
-    return said > slots ? said : slots;
+    return MAX_OF(said, slots);
 }
 
 /* A slot of a job with CPUs of its own may have several: they are what counts then. */
@@ -290,7 +291,7 @@ static void gpus_renumber(const struct gpu_nodes *nodes, struct gpus *gpus)
         }
         mask |= at < nodes->len ? (uint64_t)1 << at : 0;
     }
-    size_t wanted = gpus->len < nodes->len ? gpus->len : nodes->len;
+    size_t wanted = MIN_OF(gpus->len, nodes->len);
     struct gpus found = { .variable = gpus->variable };
     gpus_count(nodes->len, &found);
     gpus_keep(&found, mask, wanted);
@@ -354,7 +355,7 @@ static void find_gpus(const struct resources_system *system,
         return;
     }
     gpus_count(nodes.len, &found->gpus);
-    if (needs_list) {
+    if (needs_list || (!is_amd && (system->asks_driver || nodes.all == 0))) {
         gpu_list_devices(root, &found->gpus);
     }
     found->gpus.variable = by;
@@ -386,12 +387,12 @@ enum err_code resources_check_gpus(const char *list, struct err *err)
                    gpus.names[missing], strbuf_cstr(&names));
 }
 
-void resources_print_gpu_slots(size_t count, struct strbuf *out)
+void resources_print_gpu_slots(size_t count, bool are_shared, struct strbuf *out)
 {
     struct resources_found found;
     struct gpu_candidate loads[GPUS_PER_AGENT_MAX];
     uint64_t mask = 0;
-    resources_find(&(struct resources_system){ .root = NULL }, &found);
+    resources_find(&(struct resources_system){ .asks_driver = true }, &found);
     gpu_list_loads(&found.gpus, loads);
     for (size_t i = 0; i < found.gpus.len; i++) {
         if (i >= count && found.job_id == NULL && loads[i].is_busy) {
@@ -400,6 +401,10 @@ void resources_print_gpu_slots(size_t count, struct strbuf *out)
         mask |= (uint64_t)1 << found.gpus.numbers[loads[i].at];
         if ((i + 1) % count == 0) {
             gpus_print_env(&found.gpus, mask, out);
+            if (are_shared) {
+                gpus_print_sharing(gpus_sharing_unset((const char *const *)environ),
+                                   out);
+            }
             strbuf_addc(out, '\n');
             mask = 0;
         }

@@ -4,7 +4,7 @@
 #define AGENT_MACHINE_RESOURCES_H
 
 #include "agent/engine/core_cpus.h"
-#include "agent/machine/gpus.h"
+#include "agent/gpu/gpus.h"
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/limits.h"
@@ -49,6 +49,7 @@ struct resources_system {
     const char *const *environ;     /* NULL: our own */
     const struct cpu_set *affinity; /* NULL: our own */
     const char *host;               /* NULL: our own name */
+    bool asks_driver; /* for its list of GPUs, even if device files show some */
 };
 
 void resources_find(const struct resources_system *system,
@@ -56,11 +57,11 @@ void resources_find(const struct resources_system *system,
 
 /* ERR_USAGE if the value of --gpus is malformed, or has a device that is known not to
  * exist on this machine. */
-enum err_code resources_check_gpus(const char *list, struct err *err) MUST_USE;
+enum err_code resources_check_gpus(const char *list, struct err *err);
 
 /* Appends a line of gpus_print_env for each group of `count` free GPUs of this machine,
  * or for the emptiest group if too few are free. */
-void resources_print_gpu_slots(size_t count, struct strbuf *out);
+void resources_print_gpu_slots(size_t count, bool are_shared, struct strbuf *out);
 
 /* What the user says in place of what is found. Zeroed: nothing. */
 struct resources_wanted {
@@ -70,7 +71,7 @@ struct resources_wanted {
 };
 enum err_code resources_override(struct resources_found *found,
                                  const struct resources_wanted *wanted,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* Append how much there is and who says so: "4 cpus (the limit of its control group)",
  * "7.8GiB of memory (this machine's)", "no gpu". */

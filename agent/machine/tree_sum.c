@@ -64,7 +64,7 @@ enum err_code tree_sum(const char *path,
         return blob_of_file(path, out, &size, err);
     }
     AUTO_WALK struct walk walk = walk_open(path);
-    VEC(char *) names = { 0 };
+    VEC(char *) names = {};
     while (next_entry(&walk)) {
         if (wants == NULL || wants(walk.name)) {
             vec_push(&names, mem_strdup(walk.relative));

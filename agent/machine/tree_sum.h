@@ -16,10 +16,9 @@ extern const size_t tree_skipped_len;
 enum err_code tree_sum(const char *path,
                        bool (*wants)(const char *name),
                        struct blob_hash *out,
-                       struct err *err) MUST_USE;
+                       struct err *err);
 
 /* Bytes that the folder takes on disk. Blocking; any thread. */
-enum err_code
-tree_size(const char *path, uint64_t *bytes_out, struct err *err) MUST_USE;
+enum err_code tree_size(const char *path, uint64_t *bytes_out, struct err *err);
 
 #endif

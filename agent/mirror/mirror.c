@@ -167,7 +167,7 @@ void mirror_answer_fini(struct mirror_answer *answer)
     vec_fini(&answer->relogged);
     mem_free(answer->text);
     mem_free(answer->request);
-    *answer = (struct mirror_answer){ 0 };
+    *answer = (struct mirror_answer){};
 }
 
 static void

@@ -53,8 +53,8 @@ static size_t add_entries(const char *full, const char *path, code_paths *queue)
 
 code_paths code_files_find(const char *root)
 {
-    code_paths queue = { 0 };
-    code_paths found = { 0 };
+    code_paths queue = {};
+    code_paths found = {};
     size_t text_files = 0;
     size_t entries = add_entries(root, "", &queue);
     for (size_t i = 0; i < queue.len && found.len < FILES_MAX; i++) {

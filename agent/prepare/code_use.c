@@ -158,13 +158,18 @@ void code_use_add_sweep(struct code_use *use,
     add_text(use, str_from(sweep_text), false);
 }
 
+bool code_use_names(const struct code_use *use, const char *path)
+{
+    return has_words(&use->words, path, path + strlen(path));
+}
+
 bool code_use_covers(const struct code_use *use, const char *path)
 {
     const char *name = text_base_name(path);
     /* Its dependencies count as libraries, but it may also define the command. */
     bool is_manifest = strcmp(name, "pyproject.toml") == 0 && !use->has_unknown_start;
     if (file_is_text_input(path) || is_manifest) {
-        return has_words(&use->words, path, path + strlen(path));
+        return code_use_names(use, path);
     }
     const struct map_u64 *names = use->computes_names ? &use->words : &use->names;
     /* A package may load all modules in its directory. No import names `src`. */

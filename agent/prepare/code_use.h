@@ -48,6 +48,8 @@ bool code_use_add_file(struct code_use *use,
 /* Reads all files that the sweeps lead to. */
 void code_use_follow(struct code_use *use, const char *root, const code_paths *paths);
 bool code_use_covers(const struct code_use *use, const char *path);
+/* Whether the used files have all words of the path. */
+bool code_use_names(const struct code_use *use, const char *path);
 void code_use_fini(struct code_use *use);
 
 /* Ignores comments and layout in YAML and JSON, which it removes from `text`. */

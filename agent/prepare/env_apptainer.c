@@ -94,21 +94,23 @@ static void apptainer_find(struct env_work *work)
 {
     const char *path = work->prep->preparer->host.path;
     const char *file = work->recipe.file;
-    struct err err = { 0 };
+    struct err err = {};
     work->program = program_find(path, "apptainer");
     if (work->program == NULL) {
         work->program = program_find(path, "singularity");
     }
     work->program_note = mem_strdup("apptainer");
     if (work->program == NULL) {
-        err_set(&err, ERR_NOTFOUND,
-                "apptainer_env needs apptainer or singularity, but neither is on PATH: "
-                "in a pool, load its module with --before");
+        (void)err_set(
+            &err, ERR_NOTFOUND,
+            "apptainer_env needs apptainer or singularity, but neither is on PATH: "
+            "in a pool, load its module with --before");
     } else if (file != NULL && !fsx_exists(file)) {
-        err_set(&err, ERR_NOTFOUND,
-                "the image file '%s' does not exist: give an absolute path that agents "
-                "see, or a reference such as docker://NAME",
-                sweep_spec_env(work->prep->sweep->spec)->docker.image);
+        (void)err_set(
+            &err, ERR_NOTFOUND,
+            "the image file '%s' does not exist: give an absolute path that agents "
+            "see, or a reference such as docker://NAME",
+            sweep_spec_env(work->prep->sweep->spec)->docker.image);
     }
     env_program_found(work, err.code, &err);
 }

@@ -28,7 +28,7 @@ static const char activate[] =
 
 static void conda_find(struct env_work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     const char *path = work->prep->preparer->host.path;
     for (size_t i = 0; i < ARRAY_LEN(programs); i++) {
         work->program = program_find(path, programs[i]);
@@ -38,10 +38,10 @@ static void conda_find(struct env_work *work)
             return;
         }
     }
-    err_set(&err, ERR_NOTFOUND,
-            "%s needs conda, mamba or micromamba, but none of them is on PATH "
-            "(project.env: system does without)",
-            work->recipe.from);
+    (void)err_set(&err, ERR_NOTFOUND,
+                  "%s needs conda, mamba or micromamba, but none of them is on PATH "
+                  "(project.env: system does without)",
+                  work->recipe.from);
     env_program_found(work, err.code, &err);
 }
 

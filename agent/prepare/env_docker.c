@@ -38,7 +38,7 @@ static const char about_script[] =
 static void docker_find(struct env_work *work)
 {
     static const char *const programs[] = { "docker", "podman" };
-    struct err err = { 0 };
+    struct err err = {};
     for (size_t i = 0; i < ARRAY_LEN(programs); i++) {
         work->program = program_find(work->prep->preparer->host.path, programs[i]);
         if (work->program != NULL) {
@@ -47,9 +47,9 @@ static void docker_find(struct env_work *work)
             return;
         }
     }
-    err_set(&err, ERR_NOTFOUND,
-            "docker_env needs docker or podman, but neither is on PATH "
-            "(project.env: system does without)");
+    (void)err_set(&err, ERR_NOTFOUND,
+                  "docker_env needs docker or podman, but neither is on PATH "
+                  "(project.env: system does without)");
     env_program_found(work, err.code, &err);
 }
 
@@ -119,7 +119,7 @@ docker_take(const struct env_work *work, struct environment *env, struct err *er
         code = json_get_str(about, "id", "", &id, err);
     }
     if (code != ERR_OK) {
-        err_wrap(err, "%s image inspect", work->program_note);
+        (void)err_wrap(err, "%s image inspect", work->program_note);
         return code;
     }
     env->program = mem_strdup(work->program);

@@ -34,7 +34,7 @@ static bool user_has_chosen(const struct env_manager *manager, struct str variab
 static struct managed_project find_project(const struct preparation *prep)
 {
     const struct sweep_spec *spec = prep->sweep->spec;
-    CLEANUP(env_texts_fini) struct env_texts command = { 0 };
+    CLEANUP(env_texts_fini) struct env_texts command = {};
     for (size_t i = 0; spec->command != NULL && i < command_words_len(spec->command);
          i++) {
         env_texts_add(&command, command_word(spec->command, i));
@@ -94,7 +94,7 @@ static const char *install_command(const struct env_work *work)
 
 static void managed_find(struct env_work *work)
 {
-    const struct err none = { 0 };
+    const struct err none = {};
     strbuf_addf(&work->recipe.text, "install %s\n", text_or(install_command(work), ""));
     strbuf_addf(&work->recipe.text, "directory %s\n", work->managed.dir);
     for (size_t i = 0; i < work->managed.query.len; i++) {

@@ -157,7 +157,7 @@ static bool read_options(struct call *call)
 /* Managers look upwards. So does this, but only within the project. */
 static bool find_manifest(struct call *call)
 {
-    struct env_texts names = { 0 };
+    struct env_texts names = {};
     bool found = false;
     env_manager_add_list(call->found.manager->manifests, &names);
     while (!found && (call->dir[0] == '\0' || str_is_inner_path(str_from(call->dir)))) {
@@ -343,7 +343,7 @@ struct managed_project managed_project_find(const char *top,
         return found;
     }
     AUTO_FREE char *dir = fsx_path_join(top, text_or(workdir, "."));
-    CLEANUP(env_texts_fini) struct env_texts words = { 0 };
+    CLEANUP(env_texts_fini) struct env_texts words = {};
     for (size_t i = 0; i < command->len; i++) {
         add_shell_words(str_from(command->items[i]), &words);
     }
@@ -374,7 +374,7 @@ bool managed_project_is_same(const struct managed_project *project,
                              const char *top,
                              const char *other)
 {
-    CLEANUP(env_texts_fini) struct env_texts names = { 0 };
+    CLEANUP(env_texts_fini) struct env_texts names = {};
     bool is_same = true;
     env_manager_add_list(project->manager->manifests, &names);
     env_texts_add(&names, project->manager->lock);
@@ -425,7 +425,7 @@ void managed_project_add_variables(const struct managed_project *project,
 void env_managers_protect(const char *dir, struct env_texts *out)
 {
     for (size_t i = 0; i < ARRAY_LEN(managers); i++) {
-        CLEANUP(env_texts_fini) struct env_texts entries = { 0 };
+        CLEANUP(env_texts_fini) struct env_texts entries = {};
         if (managers[i].no_sync != NULL && has_entry(dir, ".", managers[i].directory)) {
             env_manager_add_list(managers[i].no_sync, &entries);
         }

@@ -132,7 +132,7 @@ static void probe_next(struct env_work *work);
 
 static void take(struct env_work *work, const char *program, const char *version)
 {
-    struct err none = { 0 };
+    struct err none = {};
     work->program = mem_strdup(program);
     work->program_note = mem_strdup(version);
     env_program_found(work, ERR_OK, &none);
@@ -178,7 +178,7 @@ static void on_probed(struct tool *tool, enum err_code code, const struct err *e
 /* All were asked. */
 static void settle(struct env_work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (work->second_best != NULL) {
         prepare_say(work->prep, "python %s was requested; using the compatible %s",
                     work->recipe.version, work->second_best_note);
@@ -188,18 +188,19 @@ static void settle(struct env_work *work)
     const char *from = work->recipe.from != NULL ? work->recipe.from : "project.env";
     const char *asked = work->recipe.version != NULL ? work->recipe.version : "3";
     if (work->found.len == 0) {
-        err_set(&err, ERR_NOTFOUND, "%s asks for python %s, but there is none on PATH",
-                from, asked);
+        (void)err_set(&err, ERR_NOTFOUND,
+                      "%s asks for python %s, but there is none on PATH", from, asked);
     } else {
-        err_set(&err, ERR_NOTFOUND, "%s asks for python %s, but only %s is on PATH",
-                from, asked, strbuf_cstr(&work->found));
+        (void)err_set(&err, ERR_NOTFOUND,
+                      "%s asks for python %s, but only %s is on PATH", from, asked,
+                      strbuf_cstr(&work->found));
     }
     env_program_found(work, err.code, &err);
 }
 
 static void probe_next(struct env_work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (work->candidate == work->candidates.len) {
         settle(work);
         return;

@@ -194,7 +194,7 @@ read_file(struct reader *r, const char *path, struct strbuf *out, struct queue *
     while (code == ERR_OK && requirement_next(&rest, &line)) {
         code = add_line(r, str_trim(strbuf_str(&line)), dir, out, queue);
         if (code != ERR_OK) {
-            err_wrap(r->err, "%s", slash + 1);
+            (void)err_wrap(r->err, "%s", slash + 1);
         }
     }
     return code;
@@ -204,7 +204,7 @@ read_file(struct reader *r, const char *path, struct strbuf *out, struct queue *
 static enum err_code
 read_lines(struct reader *r, const struct env_texts *lines, struct strbuf *out)
 {
-    struct queue queue = { 0 };
+    struct queue queue = {};
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < lines->len && code == ERR_OK; i++) {
         code = add_line(r, str_from(lines->items[i]), r->folder, out, &queue);
@@ -246,7 +246,7 @@ static enum err_code
 read_python_file(struct reader *r, const char *path, const struct env_options *options)
 {
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(0);
-    struct env_python python = { 0 };
+    struct env_python python = {};
     enum err_code code = read_text(path, &bytes, r->err);
     if (code == ERR_OK) {
         code = env_parse_python(strbuf_cstr(&bytes), bytes.len, path, &python, r->err);
@@ -266,7 +266,7 @@ read_pip_section(const struct reader *r, const char *path, struct env_texts *lin
     AUTO_STRBUF struct strbuf unused = STRBUF_INIT(YAML_BYTES_MAX);
     r->recipe->constraints = STRBUF_INIT(YAML_BYTES_MAX);
     for (size_t i = 0; i < lines->len; i++) {
-        struct err ignored = { 0 };
+        struct err ignored = {};
         struct reader pip = { .folder = dir, .recipe = r->recipe, .err = &ignored };
         IGNORE_ERR(
             read_lines(&pip, &(struct env_texts){ &lines->items[i], 1 }, &unused),
@@ -278,7 +278,7 @@ read_pip_section(const struct reader *r, const char *path, struct env_texts *lin
 static enum err_code read_conda_file(struct reader *r, const char *path)
 {
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(0);
-    CLEANUP(env_texts_fini) struct env_texts pip = { 0 };
+    CLEANUP(env_texts_fini) struct env_texts pip = {};
     enum err_code code = read_text(path, &bytes, r->err);
     if (code == ERR_OK) {
         code = env_parse_conda(strbuf_cstr(&bytes), bytes.len, path, &pip, r->err);
@@ -351,7 +351,7 @@ enum err_code env_recipe_read(const struct sweep_spec *spec,
         code = err_set(err, ERR_TOOBIG, "the requirements are too long");
     }
     if (code != ERR_OK) {
-        err_wrap(err, "environment of the project");
+        (void)err_wrap(err, "environment of the project");
         env_recipe_fini(out);
     }
     return code;
@@ -369,5 +369,5 @@ void env_recipe_fini(struct env_recipe *recipe)
     mem_free(recipe->version);
     mem_free(recipe->from);
     mem_free(recipe->file);
-    *recipe = (struct env_recipe){ 0 };
+    *recipe = (struct env_recipe){};
 }

@@ -37,7 +37,7 @@ struct env_recipe {
 enum err_code env_recipe_read(const struct sweep_spec *spec,
                               const char *folder,
                               struct env_recipe *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* Zeroed structs are allowed. */
 void env_recipe_fini(struct env_recipe *recipe);
 

@@ -87,7 +87,7 @@ void env_program_found(struct env_work *work,
 /* Reads ENV_VARIABLES_NAME, except for PATH. */
 enum err_code env_take_variables(const struct env_work *work,
                                  struct environment *env,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* APPTAINER: finds the image file and the targets of the project's links. Blocking. */
 void env_apptainer_locate(struct env_work *work);

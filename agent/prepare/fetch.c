@@ -82,7 +82,7 @@ static void finish(struct fetch *fetch, enum err_code code, const struct err *er
 static bool has_ended(struct fetch *fetch)
 {
     if (fetch->stopped) {
-        err_set(&fetch->err, ERR_CLOSED, "not needed any more");
+        (void)err_set(&fetch->err, ERR_CLOSED, "not needed any more");
     } else if (fetch->err.code == ERR_OK && fetch->failure.code != ERR_OK) {
         fetch->err = fetch->failure;
     }
@@ -93,9 +93,8 @@ static bool has_ended(struct fetch *fetch)
     return true;
 }
 
-static void on_after(uv_work_t *work, int status)
+static void on_after(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct fetch *fetch = container_of(work, struct fetch, work);
     fetch->busy = false;
     if (!has_ended(fetch)) {
@@ -174,13 +173,13 @@ static void run_finish(struct fetch *fetch)
     enum err_code code = blob_part_finish(fetch->part, &fetch->err);
     if (code == ERR_CORRUPT && ++fetch->damaged < FETCH_DAMAGED_MAX) {
         log_warn("fetch.damaged", "hash=%s", fetch->hash.hex);
-        fetch->err = (struct err){ 0 };
+        fetch->err = (struct err){};
     }
 }
 
 static void after_finish(struct fetch *fetch)
 {
-    struct err none = { 0 };
+    struct err none = {};
     if (blob_part_have(fetch->part) == fetch->size) {
         finish(fetch, ERR_OK, &none);
         return;
@@ -213,7 +212,7 @@ static void run_open(struct fetch *fetch)
     enum err_code code = blob_part_open(fetch->dir, &fetch->hash, fetch->size,
                                         &fetch->part, &fetch->err);
     if (code == ERR_EXISTS) {
-        fetch->err = (struct err){ 0 };
+        fetch->err = (struct err){};
     } else if (code == ERR_OK) {
         if (fetch->earlier_tree != NULL && fetch->size > PACKAGE_INDEX_FROM_BYTES) {
             fetch->reuse =
@@ -225,7 +224,7 @@ static void run_open(struct fetch *fetch)
 
 static void after_open(struct fetch *fetch)
 {
-    struct err none = { 0 };
+    struct err none = {};
     if (fetch->part == NULL) {
         finish(fetch, ERR_OK, &none); /* the file is there already */
         return;
@@ -258,7 +257,7 @@ struct fetch *fetch_start(const struct fetch_config *config)
 static void fail(struct fetch *fetch, const char *error)
 {
     if (fetch->failure.code == ERR_OK) {
-        err_set(&fetch->failure, ERR_NOTFOUND, "%s", error);
+        (void)err_set(&fetch->failure, ERR_NOTFOUND, "%s", error);
     }
     if (!fetch->busy) {
         IGNORE_ERR(has_ended(fetch), "it has");
@@ -315,10 +314,7 @@ void fetch_look(struct fetch *fetch)
     ask(fetch);
 }
 
-static void run_nothing(struct fetch *fetch)
-{
-    UNUSED(fetch);
-}
+static void run_nothing(struct fetch *) {}
 
 void fetch_stop(struct fetch *fetch)
 {

@@ -78,7 +78,7 @@ struct input_watch *input_watch_create(const struct input_watch_config *config)
     struct input_watch *watch = mem_alloc(sizeof *watch);
     AUTO_DATA_LIST struct data_list list = { .root = config->path,
                                              .cancel = config->cancel };
-    struct err why = { 0 };
+    struct err why = {};
     watch->path = mem_strdup(config->path);
     watch->hash = mem_strdup(config->hash);
     watch->cache_dir = mem_strdup(config->cache_dir);
@@ -154,7 +154,7 @@ static bool has_same_hash(const struct input_watch *watch)
 {
     enum err_code code = ERR_AGAIN;
     for (int i = 0; i < HASH_TRIES && code == ERR_AGAIN; i++) {
-        struct err why = { 0 };
+        struct err why = {};
         code = input_watch_verify(watch, &why);
     }
     return code == ERR_OK;
@@ -176,7 +176,7 @@ static char *newest_entry(const struct data_list *list)
 static bool is_unchanged(struct input_watch *watch, char **entry_out)
 {
     AUTO_DATA_LIST struct data_list list = { .root = watch->path };
-    struct err why = { 0 };
+    struct err why = {};
     if (data_list_read(&list, &why) != ERR_OK) {
         return false;
     }

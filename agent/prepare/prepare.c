@@ -21,6 +21,7 @@
 #include "agent/process/trial_log.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -218,7 +219,7 @@ static void timer_set(struct preparer *preparer)
     void *item = NULL;
     while (at > 0 && map_u64_next(&preparer->table, &pos, NULL, &item)) {
         const struct preparation *prep = item;
-        at = prep->wake_at < at ? prep->wake_at : at;
+        at = MIN_OF(prep->wake_at, at);
     }
     if (preparer->closing) {
         return;

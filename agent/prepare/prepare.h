@@ -54,8 +54,7 @@ input_watch_create(const struct input_watch_config *config) MUST_USE;
 void input_watch_destroy(struct input_watch *watch);
 
 /* Hashes the input. ERR_CORRUPT: it has another hash, which the message gives. */
-enum err_code input_watch_verify(const struct input_watch *watch,
-                                 struct err *err) MUST_USE;
+enum err_code input_watch_verify(const struct input_watch *watch, struct err *err);
 /* Equal for two watches of an input that was not touched in between. */
 uint64_t input_watch_seal(const struct input_watch *watch);
 /* Disk space that the input took at the start. */
@@ -281,7 +280,7 @@ enum err_code config_base_read(const char *project,
                                const char *path,
                                struct strbuf *bytes,
                                struct blob_hash *hash_out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* Whether the file can be read and has that SHA-256. */
 bool config_base_is(const char *project, const char *path, const char *sha256);
@@ -309,23 +308,17 @@ struct sweep_file {
     uint64_t package_bytes;    /* 0: the coordinator does not have it */
     bool keeps_work_files, keeps_checkpoints; /* see core/work_files.h */
     int64_t created_ms;                       /* 0: unknown */
-    bool stages_files;                        /* the coordinator hashes large files */
     char *checkpoint_path;      /* of run.checkpoint.path, absolute; NULL: not given */
     struct sweep_spec *spec;    /* NULL when `error` is set */
     struct metric_rules *rules; /* NULL when `error` is set */
     char *error;
-    bool preload;            /* run.preload, which `spec` lacks */
-    char *launcher;          /* for that; NULL: not unpacked */
-    bool takes_turns;        /* the user was told that its trials do not run at once */
-    bool suggest_warned;     /* the user has seen a warning of `winnow suggest` */
-    unsigned wandb_warnings; /* bits of those shown, see agent/trial_wandb.c */
-    uint64_t private_inputs; /* bit i % 64: attempts get a copy of input i */
-    struct sweep_gpu_use {   /* see agent/trial_gpus.c */
-        double peak;       /* the largest part of a device's memory that a trial held */
-        unsigned measured; /* finished trials with enough samples */
-        bool needs_no_advice; /* a fraction was suggested, or would not help */
-        bool uses_unassigned;
-    } gpus;
+    bool preload;             /* run.preload, which `spec` lacks */
+    char *launcher;           /* for that; NULL: not unpacked */
+    bool takes_turns;         /* the user was told that its trials do not run at once */
+    bool suggest_warned;      /* the user has seen a warning of `winnow suggest` */
+    unsigned wandb_warnings;  /* bits of those shown, see agent/trial_wandb.c */
+    uint64_t private_inputs;  /* bit i % 64: attempts get a copy of input i */
+    bool uses_unassigned_gpu; /* a trial was seen on another device than its own */
     struct series_history series;
     struct secret_mask secrets;
 };
@@ -339,7 +332,7 @@ void sweep_file_unref(struct sweep_file *file);
 enum err_code sweep_file_check(const struct sweep_file *file,
                                const struct prepared *prepared,
                                const double *x,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* Of one revision of a sweep's file. */
 uint64_t sweep_file_key(uint32_t sweep, uint32_t revision);
 

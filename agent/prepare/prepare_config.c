@@ -35,9 +35,9 @@ enum err_code config_base_read(const char *project,
 
 bool config_base_is(const char *project, const char *path, const char *sha256)
 {
-    AUTO_STRBUF struct strbuf bytes = { 0 };
+    AUTO_STRBUF struct strbuf bytes = {};
     struct blob_hash hash;
-    struct err err = { 0 };
+    struct err err = {};
     return config_base_read(project, path, &bytes, &hash, &err) == ERR_OK
            && strcmp(hash.hex, sha256) == 0;
 }
@@ -73,7 +73,7 @@ static enum err_code load(struct preparation *prep, struct err *err)
 
 static void config_begin(struct preparation *prep)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct prepared *made = prep->made;
     enum err_code code = prep->sweep->spec->config != NULL ? load(prep, &err) : ERR_OK;
     /* The package was only needed for this file; it lacks the data that is ignored. */

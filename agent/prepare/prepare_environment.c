@@ -94,13 +94,12 @@ static void on_job_run(uv_work_t *job)
     work->job_run(work);
 }
 
-static void on_job_done(uv_work_t *job, int status)
+static void on_job_done(uv_work_t *job, int)
 {
-    UNUSED(status);
     struct env_work *work = container_of(job, struct env_work, job);
     work->in_job = false;
     if (!prepare_is_wanted(work->prep)) {
-        err_set(&work->job_err, ERR_CLOSED, "not needed any more");
+        (void)err_set(&work->job_err, ERR_CLOSED, "not needed any more");
     }
     if (work->job_err.code != ERR_OK) {
         finish(work, work->job_err.code, &work->job_err);
@@ -178,7 +177,7 @@ static enum err_code take(struct env_work *work, struct err *err)
                               .link_targets = work->link_targets,
                               .has_project_copy = needs_project_copy(work),
                               .entry = { .fd = -1 } };
-    work->link_targets = (struct env_texts){ 0 };
+    work->link_targets = (struct env_texts){};
     blob_of_bytes(work->recipe.text.ptr, work->recipe.text.len, &env->hash);
     work->prep->made->env = env;
     enum err_code code = blob_of_file(env->list, &env->packages, &size, err);
@@ -195,7 +194,7 @@ static enum err_code take(struct env_work *work, struct err *err)
 
 static void on_ready(struct env_work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = take(work, &err);
     finish(work, code, &err);
 }
@@ -236,7 +235,8 @@ static void measure(struct env_work *work)
     }
     AUTO_FD int fd = open(work->entry.dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || shared_fs_sync_tree(fd) != 0) {
-        err_set_errno(&work->job_err, errno, "cannot write '%s'", work->entry.dir);
+        (void)err_set_errno(&work->job_err, errno, "cannot write '%s'",
+                            work->entry.dir);
         return;
     }
     IGNORE_ERR(tree_size(work->entry.dir, &work->bytes, &work->job_err),
@@ -246,7 +246,7 @@ static void measure(struct env_work *work)
 static void on_measured(struct env_work *work)
 {
     struct preparer *preparer = work->prep->preparer;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = cache_keep(&work->entry, work->bytes, &err);
     if (code != ERR_OK) {
         finish(work, code, &err);
@@ -290,7 +290,7 @@ static void
 on_command_done(struct tool *tool, enum err_code code, const struct err *err)
 {
     struct env_work *work = container_of(tool, struct env_work, tool);
-    struct err late = { 0 };
+    struct err late = {};
     log_give(work, false);
     if (work->late) {
         char limit[NUM_TEXT_SIZE];
@@ -351,7 +351,7 @@ command_start(struct env_work *work, const struct env_command *command, struct e
 
 static void command_next(struct env_work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (work->at == work->commands.len && work->recipe.is_external) {
         on_ready(work);
         return;
@@ -444,7 +444,7 @@ static void cache_look(struct env_work *work);
 static void on_wake(struct preparation *prep)
 {
     struct env_work *work = prep->work;
-    struct err err = { 0 };
+    struct err err = {};
     if (work->in_job) {
         return;
     }
@@ -474,13 +474,13 @@ static bool has_failed(struct env_work *work, struct err *err)
     if (!work->waited || reason[0] == '\0') {
         return false;
     }
-    err_set(err, ERR_IO, "%s", reason);
+    (void)err_set(err, ERR_IO, "%s", reason);
     return true;
 }
 
 static void cache_look(struct env_work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     switch (work->entry.state) {
     case CACHE_READY:
         if (!is_damaged(work)) {
@@ -559,7 +559,7 @@ static void recipe_read(struct env_work *work)
 
 static void on_recipe(struct env_work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (work->recipe.kind != ENV_SYSTEM || work->managed.manager != NULL) {
         kinds[work->recipe.kind]->find(work);
     } else {
@@ -569,7 +569,7 @@ static void on_recipe(struct env_work *work)
 
 static void environment_begin(struct preparation *prep)
 {
-    struct err none = { 0 };
+    struct err none = {};
     if (sweep_spec_env(prep->sweep->spec)->kind == ENV_SYSTEM
         && !env_managed_may_apply(prep)) {
         prepare_done(prep, ERR_OK, &none);
@@ -584,10 +584,7 @@ static void environment_begin(struct preparation *prep)
     job_begin(work, recipe_read, on_recipe);
 }
 
-static void nothing(struct env_work *work)
-{
-    UNUSED(work);
-}
+static void nothing(struct env_work *) {}
 
 /* The end must not come from in here: it comes from the pool, with ERR_CLOSED. */
 static void environment_hurry(struct preparation *prep)

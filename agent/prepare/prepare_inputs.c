@@ -159,7 +159,7 @@ static bool is_intact(const struct preparation *prep, const char *dir)
     AUTO_FREE char *path = fsx_path_join(dir, SEAL);
     AUTO_FREE char *seal = seal_text(watch);
     AUTO_STRBUF struct strbuf sealed = STRBUF_INIT(SEAL_BYTES_MAX);
-    struct err why = { 0 };
+    struct err why = {};
     if (fsx_read_file(path, &sealed, &why) == ERR_OK
         && str_eq_c(strbuf_str(&sealed), seal)) {
         return true;
@@ -176,7 +176,7 @@ on_cached(struct preparation *prep, struct cache_entry *entry, const struct err 
 {
     const struct preparer *preparer = prep->preparer;
     const char *name = current_spec(prep)->name;
-    struct err cause = { 0 };
+    struct err cause = {};
     if (entry != NULL) {
         current_input(prep)->entry = *entry;
         prepare_next(prep);
@@ -184,12 +184,13 @@ on_cached(struct preparation *prep, struct cache_entry *entry, const struct err 
     }
     if (err->code == ERR_FULL) {
         cache_trim(preparer->loop, preparer->cache_dir, preparer->cache_bytes_max);
-        err_set(&cause, ERR_FULL,
-                "cannot fetch input '%s': the disk of the cache '%s' is full; free "
-                "space, give the agent another --cache, or use package: false",
-                name, preparer->cache_dir);
+        (void)err_set(
+            &cause, ERR_FULL,
+            "cannot fetch input '%s': the disk of the cache '%s' is full; free "
+            "space, give the agent another --cache, or use package: false",
+            name, preparer->cache_dir);
     } else {
-        err_set(&cause, err->code, "cannot fetch input '%s': %s", name, err->msg);
+        (void)err_set(&cause, err->code, "cannot fetch input '%s': %s", name, err->msg);
     }
     prepare_done(prep, cause.code, &cause);
 }
@@ -219,27 +220,28 @@ static void verify_run(uv_work_t *job)
     struct verification *work = container_of(job, struct verification, job);
     const struct input_spec *spec = current_spec(work->prep);
     const struct input_watch *watch = watch_current(work->prep, mem_strdup(spec->path));
-    struct err why = { 0 };
+    struct err why = {};
     enum err_code code = input_watch_verify(watch, &why);
     if (code == ERR_CORRUPT) {
-        err_set(&work->err, ERR_STATE,
-                "input '%s' has changed since the sweep started (%s); restore '%s' "
-                "and resume, or start a new sweep with --new",
-                spec->name, why.msg, show_path(spec->path).text);
+        (void)err_set(
+            &work->err, ERR_STATE,
+            "input '%s' has changed since the sweep started (%s); restore '%s' "
+            "and resume, or start a new sweep with --new",
+            spec->name, why.msg, show_path(spec->path).text);
     } else if (code == ERR_NOTFOUND && !fsx_exists(spec->path)) {
-        err_set(
+        (void)err_set(
             &work->err, code,
             "input '%s' has package: false, but '%s' does not exist on this agent's "
             "machine; mount it there, or remove package: false",
             spec->name, show_path(spec->path).text);
     } else if (code != ERR_OK) {
-        err_set(&work->err, code, "cannot verify input '%s': %s", spec->name, why.msg);
+        (void)err_set(&work->err, code, "cannot verify input '%s': %s", spec->name,
+                      why.msg);
     }
 }
 
-static void verify_done(uv_work_t *job, int status)
+static void verify_done(uv_work_t *job, int)
 {
-    UNUSED(status);
     AUTO_FREE struct verification *work = container_of(job, struct verification, job);
     if (work->err.code != ERR_OK) {
         prepare_done(work->prep, work->err.code, &work->err);
@@ -262,7 +264,7 @@ static void verify_current(struct preparation *prep)
 static void prepare_next(struct preparation *prep)
 {
     struct prepared_inputs *inputs = &prep->made->inputs;
-    struct err err = { 0 };
+    struct err err = {};
     if (inputs->len == prep->sweep->spec->inputs.len || !prepare_is_wanted(prep)) {
         prepare_done(prep, ERR_OK, &err);
         return;
@@ -270,7 +272,8 @@ static void prepare_next(struct preparation *prep)
     inputs->ptr[inputs->len++].entry.fd = -1;
     const struct input_spec *spec = current_spec(prep);
     if (!input_is_pinned(spec)) {
-        err_set(&err, ERR_INVALID, "input '%s' has no recorded version", spec->name);
+        (void)err_set(&err, ERR_INVALID, "input '%s' has no recorded version",
+                      spec->name);
         prepare_done(prep, err.code, &err);
     } else if (spec->blob != NULL) {
         fetch_current(prep);

@@ -104,7 +104,7 @@ static void fail(struct package_work *work, enum err_code code, const struct err
         preparer->ops->warn(preparer->ctx, text);
         work->full_ns = now.ns;
     }
-    work->err = (struct err){ 0 };
+    work->err = (struct err){};
     cache_trim(preparer->loop, preparer->cache_dir, 0);
     prepare_wake(work->prep, FULL_RETRY_MS, on_full_retry);
 }
@@ -118,13 +118,12 @@ static void on_run(uv_work_t *job)
     work->run(work);
 }
 
-static void on_after(uv_work_t *job, int status)
+static void on_after(uv_work_t *job, int)
 {
-    UNUSED(status);
     struct package_work *work = container_of(job, struct package_work, job);
     work->in_job = false;
     if (!prepare_is_wanted(work->prep)) {
-        err_set(&work->err, ERR_CLOSED, "not needed any more");
+        (void)err_set(&work->err, ERR_CLOSED, "not needed any more");
     }
     if (work->err.code != ERR_OK) {
         struct err err = work->err;
@@ -157,7 +156,7 @@ static void on_retry(struct preparation *prep);
 
 static void after_check(struct package_work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (!work->damaged) {
         finish(work, ERR_OK, &err);
         return;
@@ -186,7 +185,7 @@ static void run_unpack(struct package_work *work)
 static void after_unpack(struct package_work *work)
 {
     struct preparer *preparer = work->prep->preparer;
-    struct err err = { 0 };
+    struct err err = {};
     char size[NUM_TEXT_SIZE];
     enum err_code code = cache_keep(&work->entry, work->bytes, &err);
     if (code != ERR_OK) {
@@ -264,7 +263,7 @@ static void look(struct package_work *work);
 static void on_retry(struct preparation *prep)
 {
     struct package_work *work = prep->work;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = cache_retry(&work->entry, &err);
     if (code != ERR_OK) {
         finish(work, code, &err);
@@ -304,7 +303,7 @@ static void look(struct package_work *work)
 void package_begin(struct preparation *prep, const struct package_request *request)
 {
     struct package_work *work = mem_alloc(sizeof *work);
-    struct err err = { 0 };
+    struct err err = {};
     work->prep = prep;
     work->request = *request;
     work->entry.fd = -1;
@@ -318,10 +317,7 @@ void package_begin(struct preparation *prep, const struct package_request *reque
     look(work);
 }
 
-static void run_nothing(struct package_work *work)
-{
-    UNUSED(work);
-}
+static void run_nothing(struct package_work *) {}
 
 void package_hurry(struct preparation *prep)
 {

@@ -20,27 +20,25 @@
 #define TREE   FOLDER "/project"
 #define SEAL   "seal"
 
-static bool is_intact(const struct preparation *prep, const char *dir)
+static bool is_intact(const struct preparation *, const char *dir)
 {
-    UNUSED(prep);
     AUTO_FREE char *tree = fsx_path_join(dir, TREE);
     AUTO_FREE char *path = fsx_path_join(dir, SEAL);
     AUTO_STRBUF struct strbuf sealed = STRBUF_INIT(BLOB_HEX_LEN);
     struct blob_hash seal = { "" };
-    struct err why = { 0 };
+    struct err why = {};
     uint64_t bytes = 0;
     return fsx_read_file(path, &sealed, &why) == ERR_OK
            && package_seal(tree, &seal, &bytes, &why) == ERR_OK
            && str_eq_c(strbuf_str(&sealed), seal.hex);
 }
 
-static enum err_code install(const struct preparation *prep,
+static enum err_code install(const struct preparation *,
                              const char *dir,
                              const char *blob,
                              uint64_t *bytes_out,
                              struct err *err)
 {
-    UNUSED(prep);
     AUTO_FREE char *folder = fsx_path_join(dir, FOLDER);
     AUTO_FREE char *tree = fsx_path_join(dir, TREE);
     AUTO_FREE char *path = fsx_path_join(dir, SEAL);
@@ -111,7 +109,7 @@ static void fetch_project(struct preparation *prep)
                                              .key = prep->sweep->package,
                                              .blob = prep->sweep->package,
                                              .blob_bytes = prep->sweep->package_bytes };
-    struct err err = { 0 };
+    struct err err = {};
     if (check_size(prep->sweep, &err) != ERR_OK) {
         prepare_done(prep, err.code, &err);
     } else {
@@ -163,7 +161,7 @@ static bool needs_package(const struct preparation *prep)
 
 static void project_begin(struct preparation *prep)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (needs_package(prep)) {
         fetch_project(prep);
         return;

@@ -13,9 +13,7 @@ char *program_find(const char *path, const char *name) MUST_USE;
 /* Projects written for MLflow call `python`, which Debian does not have. Where `path`
  * has python3 but no python, makes DIR/python a link to it, so that DIR can be the last
  * folder of a trial's PATH; *made_out says so. */
-enum err_code python_alias(const char *path,
-                           const char *dir,
-                           bool *made_out,
-                           struct err *err) MUST_USE;
+enum err_code
+python_alias(const char *path, const char *dir, bool *made_out, struct err *err);
 
 #endif

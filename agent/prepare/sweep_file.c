@@ -46,15 +46,10 @@ static enum err_code sweep_file_load(struct sweep_file *file,
                                       .mlproject_source = "MLproject",
                                       .samplers = samplers,
                                       .pruners = pruners,
+                                      .command_optional =
+                                          true, /* the coordinator has checked it */
                                       .rules = &message->rules };
-    const uint32_t first_rules = 0;
     enum err_code code = sweep_spec_parse(&input, &file->spec, err);
-    /* An older coordinator does not send the rules, and `enqueue` may list a point that
-     * only the first ones allow. */
-    if (code != ERR_OK && message->rules < 4) {
-        input.rules = &first_rules;
-        code = sweep_spec_parse(&input, &file->spec, err);
-    }
     if (code != ERR_OK) {
         return code;
     }
@@ -81,7 +76,6 @@ static enum err_code sweep_file_load(struct sweep_file *file,
     file->keeps_work_files = message->kept_bytes > 0;
     file->keeps_checkpoints = message->checkpoint_bytes > 0;
     file->created_ms = message->created_ms;
-    file->stages_files = message->hashes_files;
     if (file->spec->run.checkpoint == CHECKPOINT_PATH) {
         file->checkpoint_path = fsx_path_join(text_or(message->directory, "/"),
                                               file->spec->run.checkpoint_path);
@@ -105,7 +99,7 @@ struct sweep_file *sweep_file_create(const struct msg_sweep *message,
     file->experiment = mem_strdup(message->experiment);
     file->experiment_id = mem_printf("%lld", (long long)message->experiment_id);
     file->experiment_location = mem_strdup(message->experiment_location);
-    struct err err = { 0 };
+    struct err err = {};
     if (sweep_file_load(file, message, samplers, pruners, &err) != ERR_OK
         || read_secrets(file, &err) != ERR_OK) {
         file->error = mem_strdup(err.msg);

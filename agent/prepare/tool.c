@@ -15,25 +15,25 @@
 static void on_news(struct helper_attempt *process, const struct helper_news *news)
 {
     struct tool *tool = container_of(process, struct tool, process);
-    struct err err = { 0 };
+    struct err err = {};
     switch (news->outcome) {
     case HELPER_OUTCOME_STARTED:
     case HELPER_OUTCOME_USAGE:
         return;
     case HELPER_OUTCOME_EXEC_FAILED:
-        err_set_errno(&err, news->error, "cannot execute '%s'", tool->name);
+        (void)err_set_errno(&err, news->error, "cannot execute '%s'", tool->name);
         break;
     case HELPER_OUTCOME_ENDED:
         if (news->signal != 0) {
-            err_set(&err, ERR_IO, "'%s' was ended by signal %u", tool->name,
-                    news->signal);
+            (void)err_set(&err, ERR_IO, "'%s' was ended by signal %u", tool->name,
+                          news->signal);
         } else if (news->exit_code != 0) {
-            err_set(&err, ERR_IO, "'%s' failed with exit status %d", tool->name,
-                    (int)news->exit_code);
+            (void)err_set(&err, ERR_IO, "'%s' failed with exit status %d", tool->name,
+                          (int)news->exit_code);
         }
         break;
     case HELPER_OUTCOME_UNKNOWN:
-        err_set(&err, ERR_IO, "'%s' was killed", tool->name);
+        (void)err_set(&err, ERR_IO, "'%s' was killed", tool->name);
         break;
     }
     mem_free(mem_take(&tool->name));
@@ -42,7 +42,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
 
 void tool_init(struct tool *tool)
 {
-    *tool = (struct tool){ 0 };
+    *tool = (struct tool){};
     helper_attempt_init(&tool->process);
 }
 

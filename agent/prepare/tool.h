@@ -52,7 +52,7 @@ enum err_code tool_start(struct tool *tool,
                          const struct tool_host *host,
                          const struct tool_command *command,
                          tool_done_fn done,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 bool tool_is_running(const struct tool *tool);
 /* KILL to its tree; `done` still comes. */
 void tool_kill(struct tool *tool);

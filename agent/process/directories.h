@@ -20,10 +20,9 @@ enum err_code overlay_create(const char *dir,
                              const char *from,
                              const char *path,
                              struct str bytes,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* Writes a new file in place of whatever has that name. */
-enum err_code
-overlay_write(const char *path, struct str bytes, struct err *err) MUST_USE;
+enum err_code overlay_write(const char *path, struct str bytes, struct err *err);
 
 /* Detects by its access time whether a file has been read. Zeroed: not watching. */
 struct read_watch {

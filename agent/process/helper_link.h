@@ -90,7 +90,7 @@ enum err_code helper_link_create(struct poller *poller,
                                  const char *path,
                                  const char *note_path,
                                  struct helper_link **link_out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Attempts must be closed. The helper ends by itself; it is waited for (milliseconds).
  * NULL allowed. */
 void helper_link_destroy(struct helper_link *link);
@@ -102,7 +102,7 @@ enum err_code helper_attempt_start(struct helper_link *link,
                                    struct helper_attempt *attempt,
                                    const struct helper_request *request,
                                    helper_news_fn fn,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 bool helper_attempt_is_open(const struct helper_attempt *attempt);
 void helper_attempt_term(struct helper_attempt *attempt, int64_t grace_ms);
 void helper_attempt_kill(struct helper_attempt *attempt);

@@ -8,6 +8,6 @@
 
 /* Owned path of `winnow-trial` beside this program. ERR_NOTFOUND when it is not there
  * or may not be executed; the message says where it was looked for. */
-enum err_code helper_path(char **out, struct err *err) MUST_USE;
+enum err_code helper_path(char **out, struct err *err);
 
 #endif

@@ -74,7 +74,7 @@ put_file(const char *dir, const char *name, struct str bytes, struct err *err)
     }
     enum err_code code = fsx_write_all(fd, bytes.ptr, bytes.len, err);
     if (code != ERR_OK) {
-        err_wrap(err, "'%s'", path);
+        (void)err_wrap(err, "'%s'", path);
     } else if (rename(begun, path) != 0) {
         code = err_set_errno(err, errno, "cannot write '%s'", path);
     }
@@ -142,7 +142,7 @@ static enum err_code flush_make(const char *dir, const char *named, struct err *
 
 char *line_flush_open(const char *const *places, size_t len)
 {
-    struct err err = { 0 };
+    struct err err = {};
     for (size_t i = 0; i < len; i++) {
         AUTO_FREE char *dir = fsx_path_join(places[i], "flush");
         AUTO_FREE char *named = mem_printf("%s/$LIB/" FLUSH_NAME, dir);

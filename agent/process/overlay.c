@@ -34,7 +34,7 @@ static bool copy_if_small(const char *from, const char *to)
 {
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(COPY_BYTES_MAX + 1);
     struct stat status;
-    struct err err = { 0 };
+    struct err err = {};
     if (stat(from, &status) != 0 || !S_ISREG(status.st_mode)
         || (size_t)status.st_size > COPY_BYTES_MAX
         || fsx_read_file(from, &bytes, &err) != ERR_OK) {

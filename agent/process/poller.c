@@ -26,10 +26,8 @@ struct poller {
     void *closed_ctx;
 };
 
-static void on_events(uv_poll_t *handle, int status, int events)
+static void on_events(uv_poll_t *handle, int, int)
 {
-    UNUSED(status);
-    UNUSED(events);
     struct poller *poller = handle->data;
     poller->events_len = epoll_wait(poller->epoll_fd, poller->events, EVENTS_MAX, 0);
     for (int i = 0; i < poller->events_len; i++) {

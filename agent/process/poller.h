@@ -26,15 +26,14 @@ struct poll_source {
     struct list_node rest_node; /* private */
 };
 
-enum err_code poller_create(struct uv_loop_s *loop,
-                            struct poller **poller_out,
-                            struct err *err) MUST_USE;
+enum err_code
+poller_create(struct uv_loop_s *loop, struct poller **poller_out, struct err *err);
 /* All sources must be removed. `closed` comes from the loop. */
 void poller_close(struct poller *poller, void (*closed)(void *), void *closed_ctx);
 
 /* fd and fn must be set. */
 enum err_code
-poller_add(struct poller *poller, struct poll_source *source, struct err *err) MUST_USE;
+poller_add(struct poller *poller, struct poll_source *source, struct err *err);
 /* For a source that has something all the time: it is not watched until all that rest
  * are looked at together, POLLER_REST_MS from now at most, whether they have something
  * or not. Each wake-up costs more than what comes in between. */

@@ -26,7 +26,7 @@ static bool read_note(const char *path, pid_t *pid_out, uint64_t *ticks_out)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(NOTE_BYTES_MAX);
     uint64_t pid = 0;
-    struct str word = { 0 };
+    struct str word = {};
     if (fsx_read_file(path, &text, NULL) != ERR_OK) {
         return false;
     }
@@ -55,7 +55,7 @@ bool predecessor_watch(struct poller *poller,
         return false;
     }
     source->fd = fd;
-    struct err err = { 0 };
+    struct err err = {};
     if (poller_add(poller, source, &err) != ERR_OK) {
         log_warn("predecessor.not_watched", "reason=\"%s\"", err.msg);
         source->fd = -1;
@@ -82,7 +82,7 @@ void predecessor_note(const char *path, pid_t helper)
         return;
     }
     int len = snprintf(text, sizeof text, "%d %" PRIu64 "\n", (int)helper, ticks);
-    struct err err = { 0 };
+    struct err err = {};
     /* Not synced: it means nothing once the machine has started again. */
     AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0 || fsx_write_all(fd, text, (size_t)len, &err) != ERR_OK) {

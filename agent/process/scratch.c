@@ -100,7 +100,7 @@ params_write(struct scratch *scratch, struct str params, struct err *err)
     }
     enum err_code code = fsx_write_all(fd, params.ptr, params.len, err);
     if (code != ERR_OK) {
-        err_wrap(err, "'%s'", scratch->params_path);
+        (void)err_wrap(err, "'%s'", scratch->params_path);
     }
     if (code == ERR_OK && params.len < scratch->params_len
         && ftruncate(fd, (off_t)params.len) != 0) {

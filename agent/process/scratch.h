@@ -43,10 +43,10 @@ void scratch_pool_destroy(struct scratch_pool *pool);
 enum err_code scratch_take(struct scratch_pool *pool,
                            struct str params,
                            struct scratch **scratch_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* Makes again what somebody removed of it. */
 enum err_code
-scratch_renew(struct scratch *scratch, struct str params, struct err *err) MUST_USE;
+scratch_renew(struct scratch *scratch, struct str params, struct err *err);
 /* The trial put something into the folder for artifacts. */
 bool scratch_has_artifacts(const struct scratch *scratch);
 /* The attempt is over: keeps the folder or has it removed on the thread pool. */

@@ -5,6 +5,7 @@
 
 #include "base/ascii.h"
 #include "base/json.h"
+#include "base/minmax.h"
 
 /* Far above any chunk, and any value that an environment can hold. */
 #define BUFFER_BYTES_MAX ((size_t)1 << 30)
@@ -50,15 +51,13 @@ static void add_url_form(struct secret_mask *mask,
 static void escape_unicode(struct str text, struct strbuf *out)
 {
     for (size_t i = 0; i < text.len;) {
-        unsigned point = (unsigned char)text.ptr[i++];
-        if (point < 0xC0) {
-            strbuf_addc(out, (char)point);
+        size_t len = str_utf8_len(str_sub(text, i, 4));
+        if (len <= 1) {
+            strbuf_addc(out, text.ptr[i++]);
             continue;
         }
-        unsigned more = 1U + (point >= 0xE0) + (point >= 0xF0);
-        for (point &= 0x3FU >> more; more > 0 && i < text.len; more--) {
-            point = point << 6 | ((unsigned char)text.ptr[i++] & 0x3FU);
-        }
+        unsigned point = str_code_point(str_sub(text, i, len));
+        i += len;
         if (point > 0xFFFF) {
             strbuf_addf(out, "\\u%04x", 0xD7C0 + (point >> 10));
             point = 0xDC00 + (point & 0x3FF);
@@ -153,7 +152,7 @@ static size_t match(const struct secret_mask *mask, struct str rest, bool is_las
             n++;
         }
         if (pattern[n] == '\0') {
-            longest = n > longest ? n : longest;
+            longest = MAX_OF(n, longest);
         } else if (n == rest.len && !is_last) {
             return SIZE_MAX;
         }

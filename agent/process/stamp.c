@@ -44,7 +44,7 @@ bool stamp_take_dated(int at,
 
 bool stamp_take(int at, const char *path, struct stamp *stamp_out)
 {
-    struct timespec modified = { 0 };
+    struct timespec modified = {};
     IGNORE_ERR(clock_gettime(CLOCK_REALTIME, &modified), "the clock is there");
     modified.tv_sec -= DATED_BACK_S;
     return stamp_take_dated(at, path, modified, stamp_out);

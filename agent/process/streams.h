@@ -60,7 +60,7 @@ struct secret_mask {
 enum err_code secret_mask_add(struct secret_mask *mask,
                               const char *name,
                               const char *value,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 void secret_mask_fini(struct secret_mask *mask);
 
 /* A masked copy (mem_free); NULL stays NULL. */
@@ -80,10 +80,5 @@ struct str secret_stream_add(struct secret_stream *stream,
                              struct str chunk,
                              bool is_last);
 void secret_stream_fini(struct secret_stream *stream);
-
-/* ---- gpu_error.c ---- */
-
-/* Whether the end of a failed program's output shows that it ran out of GPU memory. */
-bool gpu_error_is_out_of_memory(struct str output);
 
 #endif

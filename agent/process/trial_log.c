@@ -46,8 +46,8 @@ static bool file_create(struct trial_log *log)
 {
     log->fd = open(log->path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (log->fd < 0) {
-        struct err err = { 0 };
-        err_set_errno(&err, errno, "cannot create it");
+        struct err err = {};
+        (void)err_set_errno(&err, errno, "cannot create it");
         say_failed(log, &err);
     }
     return log->fd >= 0;
@@ -56,7 +56,7 @@ static bool file_create(struct trial_log *log)
 /* Appends to the file; a piece that could be written in part only is taken back. */
 static bool file_append(struct trial_log *log, const char *bytes, size_t n, uint64_t at)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (fsx_write_all(log->fd, bytes, n, &err) == ERR_OK) {
         return true;
     }

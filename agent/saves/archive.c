@@ -46,9 +46,9 @@ static void put(struct packer *p, const void *bytes, size_t len)
     }
     p->archive->size += len;
     if (cancelled != NULL && atomic_load(cancelled)) {
-        err_set(p->err, ERR_CLOSED, "the attempt is over");
+        (void)err_set(p->err, ERR_CLOSED, "the attempt is over");
     } else if (p->archive->size > p->room) {
-        err_set(p->err, ERR_FULL, "the agent has no space for a copy");
+        (void)err_set(p->err, ERR_FULL, "the agent has no space for a copy");
     } else if (fsx_write_all(p->fd, bytes, len, p->err) == ERR_OK) {
         blob_sum_add(p->sum, bytes, len);
     }
@@ -82,7 +82,7 @@ static void put_content(struct packer *p, const char *path, uint64_t size)
     for (uint64_t left = size; left > 0 && p->err->code == ERR_OK;) {
         ssize_t n = read(fd, chunk, left < CHUNK_BYTES ? (size_t)left : CHUNK_BYTES);
         if (n <= 0) {
-            err_set(p->err, ERR_IO, "cannot read '%s'", path);
+            (void)err_set(p->err, ERR_IO, "cannot read '%s'", path);
             return;
         }
         put(p, chunk, (size_t)n);
@@ -102,7 +102,7 @@ static void put_tree(struct packer *p, const char *parent)
         char target[PATH_BYTES_MAX + 1] = "";
         struct stat status;
         if (lstat(path, &status) != 0) {
-            err_set_errno(p->err, errno, "cannot read '%s'", path);
+            (void)err_set_errno(p->err, errno, "cannot read '%s'", path);
             return;
         }
         if (S_ISDIR(status.st_mode)) {
@@ -121,7 +121,7 @@ static void put_tree(struct packer *p, const char *parent)
                     '\0');
     }
     if (dir.error != 0) {
-        err_set_errno(p->err, dir.error, "cannot read '%s'", top);
+        (void)err_set_errno(p->err, dir.error, "cannot read '%s'", top);
     }
 }
 
@@ -227,7 +227,7 @@ static void apply_status(const struct unpacker *u, const char *line)
     times[1].tv_nsec = strtol(rest, &rest, 10);
     AUTO_FREE char *clean = NULL;
     CLEANUP(unpack_place_close) struct place place = { .folder = -1 };
-    struct err err = { 0 };
+    struct err err = {};
     struct stat status;
     if (*rest == ' ' && open_place(u, rest + 1, &clean, &place, &err) == ERR_OK
         && fstatat(place.folder, place.name, &status, AT_SYMLINK_NOFOLLOW) == 0) {

@@ -22,11 +22,9 @@ struct save_archive {
 };
 
 /* Sets `hash` and `size`. ERR_FULL: it would be larger than `room`. */
-enum err_code save_archive_pack(struct save_archive *archive,
-                                uint64_t room,
-                                struct err *err) MUST_USE;
+enum err_code
+save_archive_pack(struct save_archive *archive, uint64_t room, struct err *err);
 /* Creates `snapshot`, and sets `has_stale_paths`. Nothing is written outside it. */
-enum err_code save_archive_unpack(struct save_archive *archive,
-                                  struct err *err) MUST_USE;
+enum err_code save_archive_unpack(struct save_archive *archive, struct err *err);
 
 #endif

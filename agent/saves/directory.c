@@ -15,11 +15,14 @@
 #include "package/rules/entry_names.h"
 
 #define SAVE_PREFIX "save-"
+#define MODEL       "model"
+#define REPORTS     "reports"
 #define WENT_BACK   "went-back"
 #define BEST        "best"
 #define SKIPS       "skips"
 #define GAP         "gap"
 #define REWINDING   "rewinding"
+#define FIRST_SAVE  "first-save"
 
 char *saves_dir_snapshot(const struct saves_dir *dir, uint64_t number)
 {
@@ -32,7 +35,42 @@ char *saves_dir_unfinished(const struct saves_dir *dir, uint64_t number)
     return fsx_path_join(path, "unfinished");
 }
 
+char *saves_dir_model(const struct saves_dir *dir)
+{
+    return fsx_path_join(dir->path, MODEL);
+}
+
 /* ---- reading ---- */
+
+/* Leaves `out` as it is unless the file has that size. */
+static void
+read_struct(const struct saves_dir *dir, const char *name, void *out, size_t size)
+{
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(size);
+    AUTO_FREE char *path = fsx_path_join(dir->path, name);
+    if (fsx_read_file(path, &bytes, nullptr) == ERR_OK && bytes.len == size) {
+        memcpy(out, bytes.ptr, size);
+    }
+}
+
+void saves_dir_read_best(const struct saves_dir *dir, struct saves_event *event)
+{
+    struct best_reports *earlier = &event->earlier;
+    read_struct(dir, MODEL "/" KEPT_MODEL_NOTE, &event->kept, sizeof event->kept);
+    read_struct(dir, REPORTS, earlier, sizeof *earlier);
+    if (earlier->best >= earlier->len || earlier->len > ARRAY_LEN(earlier->around)) {
+        *earlier = (struct best_reports){};
+    }
+}
+
+void saves_dir_write_best(const struct saves_dir *dir,
+                          const struct best_reports *reports)
+{
+    AUTO_FREE char *path = fsx_path_join(dir->path, REPORTS);
+    IGNORE_ERR(overlay_write(path, str_from_n((const char *)reports, sizeof *reports),
+                             nullptr),
+               "it only matters if the agent dies within a second");
+}
 
 /* 0: the entry is no snapshot. */
 static uint64_t number_of(const char *entry)
@@ -68,6 +106,7 @@ static void read_mark(const char *path, struct saves_marks *marks)
         memcpy(&marks->best_loss, bytes.ptr, bytes.len);
     }
     marks->skips_steps |= str_eq_c(name, SKIPS);
+    marks->is_in_first_save |= str_eq_c(name, FIRST_SAVE);
     marks->is_rewinding |= str_eq_c(name, REWINDING);
 }
 
@@ -87,7 +126,7 @@ add_snapshot(const struct saves_dir *dir, uint64_t number, struct saves_contents
 enum err_code
 saves_dir_read(const struct saves_dir *dir, struct saves_contents *out, struct err *err)
 {
-    AUTO_VEC VEC(uint64_t) numbers = { 0 };
+    AUTO_VEC VEC(uint64_t) numbers = {};
     out->marks.best_loss = INFINITY;
     AUTO_DIR struct dir entries = dir_open(dir->path);
     while (dir_next(&entries)) {
@@ -136,11 +175,11 @@ void saves_contents_fini(struct saves_contents *contents)
 
 struct map_u64 saves_dir_count_links(const struct saves_dir *dir)
 {
-    struct map_u64 links = { 0 };
+    struct map_u64 links = {};
     AUTO_DIR struct dir entries = dir_open(dir->path);
     while (dir_next(&entries)) {
         AUTO_FREE char *path = fsx_path_join(dir->path, entries.name);
-        if (number_of(entries.name) > 0) {
+        if (number_of(entries.name) > 0 || strcmp(entries.name, MODEL) == 0) {
             snapshot_count_links(path, &links);
         }
     }
@@ -173,7 +212,7 @@ static void write_mark(struct mark_writer *writer, const char *name, struct str 
 static void write_flag(struct mark_writer *writer, const char *name, bool was, bool is)
 {
     if (was != is) {
-        write_mark(writer, name, is ? STR_LIT("") : (struct str){ 0 });
+        write_mark(writer, name, is ? STR_LIT("") : (struct str){});
     }
 }
 
@@ -196,16 +235,17 @@ saves_dir_write_marks(struct saves_dir *dir, struct saves_marks marks, struct er
     write_flag(&writer, REWINDING, was->is_rewinding, rewinds);
     write_count(&writer, GAP, was->gap, marks.gap);
     write_flag(&writer, SKIPS, was->skips_steps, marks.skips_steps);
+    write_flag(&writer, FIRST_SAVE, was->is_in_first_save, marks.is_in_first_save);
     write_count(&writer, TRIAL_FILES_MARK, was->failures, marks.failures);
     write_count(&writer, WENT_BACK, was->went_back, marks.went_back);
     write_flag(&writer, REWINDING, rewinds, marks.is_rewinding);
     if (writer.err.code != ERR_OK) {
         return err_set(err, writer.err.code, "%s", writer.err.msg);
     }
-    if (was->best_loss != marks.best_loss) { /* only a warning needs it */
+    if (was->best_loss != marks.best_loss) { /* an attempt can do without it */
         write_mark(&writer, BEST,
                    isinf(marks.best_loss)
-                       ? (struct str){ 0 }
+                       ? (struct str){}
                        : str_from_n((const char *)&marks.best_loss, sizeof(double)));
     }
     dir->marks = marks;

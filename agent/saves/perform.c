@@ -39,6 +39,30 @@ static enum err_code drop_snapshot(const char *path, struct err *err)
     return ERR_OK;
 }
 
+/* The old one goes only when the new one is complete. */
+static enum err_code keep_model(const struct saves_dir *dir,
+                                const struct saves_action *action,
+                                struct err *err)
+{
+    AUTO_FREE char *path = saves_dir_model(dir);
+    AUTO_FREE char *next = mem_printf("%s.next", path);
+    AUTO_FREE char *note = fsx_path_join(next, KEPT_MODEL_NOTE);
+    const struct snapshot_source source = { action->files, path, .is_running = true,
+                                            .may_copy = action->may_copy };
+    const struct str about = { (const char *)&action->model, sizeof action->model };
+    enum err_code code = fsx_remove_tree(next, err);
+    if (code == ERR_OK && action->files.len > 0) {
+        code = snapshot_take(next, source, err);
+        code = code == ERR_OK ? overlay_write(note, about, err) : code;
+    }
+    code = code == ERR_OK && fsx_exists(path) ? drop_snapshot(path, err) : code;
+    if (code == ERR_OK && action->files.len > 0 && rename(next, path) != 0) {
+        code = err_set_errno(err, errno, "cannot create '%s'", path);
+    }
+    IGNORE_ERR(code != ERR_OK && fsx_remove_tree(next, nullptr), "it only takes space");
+    return code;
+}
+
 static enum err_code restore_files(const struct saves_dir *dir,
                                    trial_files files,
                                    unsigned places,
@@ -69,7 +93,7 @@ enum err_code saves_restore(const struct saves_dir *dir,
         return err_set(err, listed.err.code, "%s", listed.err.msg);
     }
     AUTO_VEC trial_files whole =
-        snapshot->omits_cut ? files_without_cut(listed.files) : (trial_files){ 0 };
+        snapshot->omits_cut ? files_without_cut(listed.files) : (trial_files){};
     return restore_files(dir, snapshot->omits_cut ? whole : listed.files, places, err);
 }
 
@@ -116,6 +140,8 @@ saves_perform(struct saves_dir *dir, const struct saves_action *action, struct e
         break;
     case SAVES_DROP:
         return drop_snapshot(snapshot, err);
+    case SAVES_KEEP:
+        return keep_model(dir, action, err);
     case SAVES_RESET:
         return empty_directory(dir->roots[PLACE_CHECKPOINT], err) == ERR_OK
                    ? saves_restore(dir, action, 1u << PLACE_CHECKPOINT, err)

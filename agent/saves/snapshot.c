@@ -219,7 +219,7 @@ static enum err_code assemble_file(const char *dir,
 enum err_code snapshot_assemble(const char *dir, trial_files files, struct err *err)
 {
     AUTO_FREE char *part = mem_printf("%s.part", dir);
-    struct map_str linked = { 0 };
+    struct map_str linked = {};
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     qsort(files.ptr, files.len, sizeof *files.ptr, in_order_of_assembly);
     enum err_code code = fsx_remove_tree(part, err);
@@ -356,7 +356,7 @@ enum err_code snapshot_restore(trial_files files,
                                const struct map_u64 *links,
                                struct err *err)
 {
-    AUTO_VEC VEC(struct trial_file) dated = { 0 };
+    AUTO_VEC VEC(struct trial_file) dated = {};
     for (size_t i = 0; i < files.len; i++) {
         const struct trial_file *file = files.ptr[i];
         AUTO_FREE char *path = fsx_path_join(to, file->name);

@@ -19,10 +19,9 @@ struct snapshot_source {
 
 /* `dir` appears when it is complete. */
 enum err_code
-snapshot_take(const char *dir, struct snapshot_source source, struct err *err) MUST_USE;
+snapshot_take(const char *dir, struct snapshot_source source, struct err *err);
 /* The same from files that are anywhere: each has its `content`, or is a `link`. */
-enum err_code
-snapshot_assemble(const char *dir, trial_files files, struct err *err) MUST_USE;
+enum err_code snapshot_assemble(const char *dir, trial_files files, struct err *err);
 /* The manifest from which it was taken, with paths into `dir`, which must outlive it.
  */
 struct trial_manifest snapshot_list_files(const char *dir) MUST_USE;
@@ -39,9 +38,8 @@ bool snapshot_file_is_shared(const struct trial_file *file,
                              const struct map_u64 *links,
                              size_t own);
 /* Replaces such files of a trial by copies, since the store may have the other name. */
-enum err_code snapshot_unshare(trial_files files,
-                               const struct map_u64 *links,
-                               struct err *err) MUST_USE;
+enum err_code
+snapshot_unshare(trial_files files, const struct map_u64 *links, struct err *err);
 
 /* Puts the files of one place below `to`, and removes those that the trial had removed.
  */
@@ -49,6 +47,6 @@ enum err_code snapshot_restore(trial_files files,
                                enum file_place place,
                                const char *to,
                                const struct map_u64 *links,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "core/work_files.h"
+#include "package/rules/model_choice.h"
 
 /* Of the source's `artifacts`. */
 static bool matches_pattern(const struct sweep_spec *spec, const char *path)
@@ -33,6 +34,11 @@ bool source_files_include(const struct sweep_spec *spec, const char *artifact)
 static char *
 locate(const struct sweep_spec *spec, const char *path, enum file_place *place_out)
 {
+    /* A program may take any entry of its checkpoint directory for a checkpoint. */
+    if (text_has_head(path, CHECKPOINT_FILES_DIR "/" KEPT_MODEL_DIR, '/')) {
+        *place_out = PLACE_ARTIFACTS;
+        return mem_strdup(path + sizeof CHECKPOINT_FILES_DIR);
+    }
     if (!artifact_is_work_file(path)) {
         bool is_matched = matches_pattern(spec, path);
         *place_out = is_matched ? PLACE_PROJECT : PLACE_ARTIFACTS;
@@ -51,6 +57,33 @@ locate(const struct sweep_spec *spec, const char *path, enum file_place *place_o
     }
     strbuf_add_str(&name, rest);
     return strbuf_take(&name);
+}
+
+char *source_files_model(const struct sweep_spec *spec,
+                         const struct trial_source *source,
+                         enum file_place *place_out)
+{
+    if (source == nullptr || source->model == nullptr) {
+        return nullptr;
+    }
+    /* Its files show where a directory goes. */
+    AUTO_FREE char *inner = fsx_path_join(source->model, ".");
+    bool is_top =
+        strcmp(source->model, WORK_FILES_DIR) == 0
+        || strcmp(source->model, CHECKPOINT_FILES_DIR) == 0
+        || strcmp(source->model, CHECKPOINT_FILES_DIR "/" KEPT_MODEL_DIR) == 0;
+    if (source->output_dir != nullptr
+        && text_has_head(inner, source->output_dir, '/')) {
+        const char *rest = source->model + strlen(source->output_dir);
+        *place_out = PLACE_CHECKPOINT;
+        return mem_strdup(rest[0] != '\0' ? rest + 1 : ".");
+    }
+    if (is_top
+        || (!artifact_is_work_file(source->model)
+            && !matches_pattern(spec, source->model) && matches_pattern(spec, inner))) {
+        return locate(spec, inner, place_out);
+    }
+    return locate(spec, source->model, place_out);
 }
 
 static enum err_code add_artifact(const struct source_files *files,

@@ -4,6 +4,7 @@
 #ifndef AGENT_SAVES_SOURCE_FILES_H
 #define AGENT_SAVES_SOURCE_FILES_H
 
+#include "agent/engine/trial_file.h"
 #include "base/json.h"
 #include "core/spec/spec_continue.h"
 
@@ -19,6 +20,11 @@ bool source_files_include(const struct sweep_spec *spec, const char *artifact);
  * stored under another name (snapshot_restore), so the source never changes. */
 enum err_code source_files_snapshot(const struct source_files *files,
                                     const char *snapshot,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
+
+/* The name and place of the source's model in the trial; owned; nullptr: none. */
+char *source_files_model(const struct sweep_spec *spec,
+                         const struct trial_source *source,
+                         enum file_place *place_out) MUST_USE;
 
 #endif

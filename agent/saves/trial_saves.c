@@ -36,6 +36,7 @@ void trial_saves_init(struct trial_saves *saves,
                               fsx_path_join(path, PLACED_COPY_NAME),
                               .own_marker = mem_printf("%s/" SAVES_MARKER_PREFIX "%u",
                                                        path, attempt) };
+    saves->model_dir = saves_dir_model(&saves->dir);
 }
 
 void trial_saves_fini(struct trial_saves *saves)
@@ -48,6 +49,7 @@ void trial_saves_fini(struct trial_saves *saves)
     mem_free(saves->dir.marker);
     mem_free(saves->project_top);
     mem_free(saves->own_marker);
+    mem_free(saves->model_dir);
 }
 
 static void replace_text(char **text, const char *by)
@@ -63,11 +65,11 @@ pass_event(struct trial_saves *saves, const struct saves_event *event, struct er
     saves_step(&saves->engine, event);
     saves->copy_ms = 0;
     for (struct saves_action action; saves_next_action(&saves->engine, &action);) {
-        struct err why = { 0 };
+        struct err why = {};
         struct mono before = clock_mono();
         enum err_code code = saves_perform(&saves->dir, &action, &why);
         saves_action_done(&saves->engine, &action, code);
-        *err = err->code == ERR_OK ? why : *err;
+        *err = err->code == ERR_OK && action.kind != SAVES_KEEP ? why : *err;
         if (action.kind == SAVES_SNAPSHOT) {
             saves->copy_ms = mono_diff_ms(clock_mono(), before);
             saves->failure = code != ERR_OK && code != ERR_AGAIN ? why : saves->failure;
@@ -107,7 +109,7 @@ static void list_abandoned_copy(struct trial_saves *saves,
     struct stat status;
     if (lstat(saves->dir.marker, &status) != 0
         || fsx_read_file(saves->dir.marker, &original, NULL) != ERR_OK) {
-        err_set(&manifest->err, ERR_IO, "cannot read '%s'", saves->dir.marker);
+        (void)err_set(&manifest->err, ERR_IO, "cannot read '%s'", saves->dir.marker);
         return;
     }
     CLEANUP(ancestors_fini) struct ancestors ancestors;
@@ -120,7 +122,7 @@ static void list_abandoned_copy(struct trial_saves *saves,
     ancestors_list_changes(&ancestors, manifest);
     trial_files last = snapshots.len > 0
                            ? snapshots.ptr[snapshots.len - 1].listing.files
-                           : (trial_files){ 0 };
+                           : (trial_files){};
     for (size_t i = 0; i < last.len; i++) {
         AUTO_FREE char *path = fsx_path_join(ancestors.end, last.ptr[i]->name);
         search.dir = path;
@@ -138,7 +140,7 @@ static void list_abandoned_copy(struct trial_saves *saves,
 
 static enum err_code open_once(struct trial_saves *saves, struct err *err)
 {
-    AUTO_SAVES_CONTENTS struct saves_contents contents = { 0 };
+    AUTO_SAVES_CONTENTS struct saves_contents contents = {};
     if (saves_dir_read(&saves->dir, &contents, err) != ERR_OK) {
         return err->code;
     }
@@ -269,8 +271,10 @@ enum err_code trial_saves_begin(struct trial_saves *saves, struct err *err)
     }
     CLEANUP(trial_manifest_fini) struct trial_manifest live = { .workdir = NULL };
     live = start->snapshot > 0 ? list_files(saves) : live;
-    return pass_event(
-        saves, &(struct saves_event){ SAVES_STARTED, .live = listing_of(&live) }, err);
+    struct saves_event event = { SAVES_STARTED, .live = listing_of(&live),
+                                 .progress.now_ms = clock_wall().ms };
+    saves_dir_read_best(dir, &event);
+    return pass_event(saves, &event, err);
 }
 
 /* ---- during and after it ---- */
@@ -300,8 +304,8 @@ bool trial_saves_step(struct trial_saves *saves, struct saves_event event)
         return false;
     }
     CLEANUP(trial_manifest_fini) struct trial_manifest live = list_files(saves);
-    AUTO_SAVES_CONTENTS struct saves_contents contents = { 0 };
-    struct err err = { 0 };
+    AUTO_SAVES_CONTENTS struct saves_contents contents = {};
+    struct err err = {};
     event.live = listing_of(&live);
     saves->failure = event.live.is_incomplete ? live.err : saves->failure;
     bool was_given_files =
@@ -337,12 +341,59 @@ struct snapshot_choice trial_saves_choose(const struct trial_saves *saves)
                                      digest };
 }
 
+static bool has_file(const struct trial_manifest *manifest,
+                     const struct trial_file *file)
+{
+    bool found = false;
+    for (size_t i = 0; i < manifest->files.len && !found; i++) {
+        const struct trial_file *own = manifest->files.ptr[i];
+        found = own->modified_ns == file->modified_ns && own->place == file->place
+                && own->change != FILE_REMOVED && strcmp(own->name, file->name) == 0;
+    }
+    return found;
+}
+
+void trial_saves_add_model(const struct trial_saves *saves,
+                           struct trial_manifest *manifest)
+{
+    if (!saves_keeps_result(&saves->engine)) {
+        return;
+    }
+    CLEANUP(trial_manifest_fini)
+    struct trial_manifest kept = snapshot_list_files(saves->model_dir);
+    bool is_left = true;
+    for (size_t i = 0; i < kept.files.len && is_left; i++) {
+        is_left =
+            kept.files.ptr[i]->is_directory || has_file(manifest, kept.files.ptr[i]);
+    }
+    for (size_t i = 0; i < kept.files.len && !is_left; i++) {
+        struct trial_file *file = kept.files.ptr[i];
+        const char *rest = file->name;
+        while (text_has_head(rest, "..", '/')
+               || text_has_head(rest, KEPT_MODEL_DIR, '/')) {
+            rest = strchr(rest, '/') + 1;
+        }
+        AUTO_FREE char *name = fsx_path_join(KEPT_MODEL_DIR, rest);
+        if (file->content != nullptr) {
+            struct trial_file *added = manifest_add_file(
+                manifest, PLACE_CHECKPOINT, file->path, name, FILE_CREATED);
+            added->root = saves->model_dir;
+            added->content = mem_take(&file->content);
+            added->size = file->size;
+            added->inode = file->inode;
+            added->modified_ns = file->modified_ns;
+            added->has_other_names = file->has_other_names;
+        }
+    }
+}
+
 void trial_saves_discount_links(const struct trial_saves *saves,
                                 struct trial_manifest *manifest)
 {
     CLEANUP(saves_links_fini) struct map_u64 links = saves_dir_count_links(&saves->dir);
     for (size_t i = 0; i < manifest->files.len; i++) {
         struct trial_file *file = manifest->files.ptr[i];
-        file->has_other_names = snapshot_file_is_shared(file, &links, 1);
+        bool is_live = file->root != saves->model_dir;
+        file->has_other_names = snapshot_file_is_shared(file, &links, is_live);
     }
 }

@@ -12,7 +12,7 @@
 struct trial_saves {
     struct saves engine;
     struct saves_dir dir;
-    char *project_top, *own_marker;
+    char *project_top, *own_marker, *model_dir;
     struct work_copy *copy; /* borrowed; the caller sets it; NULL: the trial has none */
     struct err failure;     /* why the last snapshot was missed */
     int64_t copy_ms;        /* the time that the last poll waited for a snapshot */
@@ -29,16 +29,16 @@ void trial_saves_fini(struct trial_saves *saves);
  * archive's directories. */
 enum err_code trial_saves_import(struct trial_saves *saves,
                                  struct save_archive *archive,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* The same for the files of another trial, if there is no snapshot. */
 enum err_code trial_saves_import_source(struct trial_saves *saves,
                                         const struct source_files *files,
-                                        struct err *err) MUST_USE;
+                                        struct err *err);
 /* Takes over from earlier attempts, also one whose agent has died, and sets
  * `engine.start`. */
-enum err_code trial_saves_open(struct trial_saves *saves, struct err *err) MUST_USE;
+enum err_code trial_saves_open(struct trial_saves *saves, struct err *err);
 /* Once the copy is made, and the clock has ticked. Restores the chosen snapshot. */
-enum err_code trial_saves_begin(struct trial_saves *saves, struct err *err) MUST_USE;
+enum err_code trial_saves_begin(struct trial_saves *saves, struct err *err);
 /* Completes a SAVES_POLLED or SAVES_EXITED with what is on disk, and passes it on.
  * False: the directory is not the attempt's any more. */
 bool trial_saves_step(struct trial_saves *saves, struct saves_event event);
@@ -51,6 +51,10 @@ struct snapshot_choice {
 
 /* See saves_transferable. */
 struct snapshot_choice trial_saves_choose(const struct trial_saves *saves);
+/* Adds the kept model, below KEPT_MODEL_DIR of the checkpoint directory, unless the
+ * manifest has it or a later one was better. */
+void trial_saves_add_model(const struct trial_saves *saves,
+                           struct trial_manifest *manifest);
 /* So that names in snapshots do not keep files from being moved into the store. */
 void trial_saves_discount_links(const struct trial_saves *saves,
                                 struct trial_manifest *manifest);

@@ -7,6 +7,7 @@
 #include <math.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "core/logged_param.h"
 
 #define KEY_BYTES_MAX ((size_t)2048)
@@ -301,7 +302,7 @@ static void weigh_echo(struct delivery *d, const struct echo *echo)
         named += match != NAME_OTHER;
         fitting += match != NAME_OTHER
                    && judge_value(d, &d->params.ptr[i], echo) == VALUE_MATCH_SAME;
-        best = match > best ? match : best;
+        best = MAX_OF(match, best);
     }
     bool trusted = echo->kind != ECHO_LOOSE && !d->loose;
     for (size_t i = 0; i < d->params.len; i++) {

@@ -4,6 +4,7 @@
 #include "analysis/checks/checks.h"
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 #include "base/printable.h"
 #include "core/vocabulary.h"
 
@@ -205,7 +206,7 @@ static size_t find_quote_end(struct str line, size_t at)
     while (end < line.len && line.ptr[end] != line.ptr[at]) {
         end += line.ptr[end] == '\\' ? 2 : 1;
     }
-    return end < line.len ? end : line.len;
+    return MIN_OF(end, line.len);
 }
 
 static size_t find_token_end(struct str line, size_t at)

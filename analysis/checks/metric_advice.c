@@ -108,12 +108,12 @@ read_points(const char *source, const char *metric, struct str output, point_lis
     const struct metric_source pattern = { .kind = METRIC_PATTERN,
                                            .text = yaml_get(root, "pattern")->text,
                                            .scale = 1 };
-    struct err err = { 0 };
+    struct err err = {};
     if (metric_rules_create(&pattern, 1, &rules, &err) != ERR_OK) {
         return;
     }
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { .items = { 0 } };
+    struct metric_points points = { .items = {} };
     int64_t time_ms = 0;
     struct str line;
     metric_names_want(names, metric);
@@ -258,7 +258,7 @@ static json_t *suggest(const struct request *request, enum pattern_scope scope)
     AUTO_STRBUF struct strbuf source = STRBUF_INIT(ADVICE_BYTES_MAX);
     AUTO_STRBUF struct strbuf sources = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(2 * YAML_BYTES_MAX);
-    AUTO_VEC point_list points = { 0 };
+    AUTO_VEC point_list points = {};
     ASSERT(request->values->ptr != NULL);
     bool keeps_name = make_group_name(request->metric, &group);
     series_pattern(request->values, strbuf_cstr(&group), scope, &pattern);

@@ -5,6 +5,7 @@
 
 #include "base/ascii.h"
 #include "base/base.h"
+#include "base/minmax.h"
 
 /* With NaN, so that a diverged trial does not keep its last finite value. */
 #define NUMBER "[-+]?(?:\\d*\\.?\\d+(?:[eE][-+]?\\d+)?|(?i:nan|inf)\\b)"
@@ -59,7 +60,9 @@ static void add_text(const struct writer *w, struct str part, bool any_number)
             at++;
         } else if (number > 0
                    && (any_number || series_is_step(w->line, at, &counter))) {
-            strbuf_adds(w->out, rest.ptr == w->step ? STEP : "[-+.\\deE]+");
+            strbuf_adds(w->out, rest.ptr == w->step
+                                    ? STEP
+                                    : "(?:[-+]?(?i:nan|inf)|[-+.\\deE]+)");
             at += number;
         } else {
             at += add_character(rest, w->out);
@@ -120,7 +123,7 @@ static struct step choose_step(const series_values *values, struct str line)
         struct str counter;
         if (series_is_step(line, at, &counter) && steps_increase(values, counter)) {
             struct str number = find_step(line, counter);
-            const char *begin = counter.ptr < number.ptr ? counter.ptr : number.ptr;
+            const char *begin = MIN_OF(counter.ptr, number.ptr);
             const char *end = counter.ptr < number.ptr ? number.ptr + number.len
                                                        : counter.ptr + counter.len;
             return (struct step){ number, str_from_n(begin, (size_t)(end - begin)) };

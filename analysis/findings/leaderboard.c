@@ -38,7 +38,7 @@ bool finalist_has_identical_runs(const struct finalist *finalist)
 static double scale_of(const struct leaderboard *leaderboard)
 {
     const struct repeat_rules median = { .most = RUNS_MAX, .median = true };
-    double sizes[RUNS_MAX * RUNS_MAX + 1] = { 0 };
+    double sizes[RUNS_MAX * RUNS_MAX + 1] = {};
     size_t len = 1; /* the 0 keeps the median low when exactly half have diverged */
     double first = 0;
     for (size_t i = 0; i < leaderboard->len; i++) {

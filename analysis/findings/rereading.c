@@ -2,6 +2,8 @@
 /* rereading.c – compares the winners by the last, the best and the mean report. */
 #include "analysis/findings/findings.h"
 
+#include "base/minmax.h"
+
 #include <math.h>
 
 #define WINDOW_MAX 20u
@@ -12,7 +14,7 @@
 
 size_t rereading_window(size_t len)
 {
-    return len < 8 ? 2 : len / 4 < WINDOW_MAX ? len / 4 : WINDOW_MAX;
+    return len < 8 ? 2 : MIN_OF(len / 4, WINDOW_MAX);
 }
 
 /* Second differences ignore a trend. The steep first half of a curve is left out. */

@@ -89,7 +89,7 @@ static void note_dependences(struct map_str *all, const struct result_run *run)
  * that fold and not the configuration. */
 static void drop_facts_of_folds(struct siblings siblings)
 {
-    struct map_str all = { 0 };
+    struct map_str all = {};
     for (size_t i = 0; i < siblings.len; i++) {
         note_dependences(&all, siblings.runs[i]);
     }
@@ -120,7 +120,7 @@ static const char *stem_of(const struct result_run *run)
  * have logged nothing else that differs. */
 static bool only_names_differ(struct siblings siblings)
 {
-    CLEANUP(map_str_fini) struct map_str seen = { 0 };
+    CLEANUP(map_str_fini) struct map_str seen = {};
     bool found = false;
     for (size_t i = 0; i < siblings.len && !found; i++) {
         struct result_run *run = siblings.runs[i];
@@ -304,7 +304,7 @@ keep_apart(struct run_table *results, const char *name, origin_fn *origin_of)
 {
     const run_list *runs = &results->runs;
     struct result_param *param = run_table_param(results, name);
-    struct map_str all = { 0 };
+    struct map_str all = {};
     AUTO_FREE const struct lookalikes **groups =
         mem_alloc_array(runs->len, sizeof(void *));
     bool any = false;
@@ -381,7 +381,7 @@ static void apply_confirmation(struct configuration *configuration)
 
 void run_table_group(struct run_table *results)
 {
-    CLEANUP(map_str_fini) struct map_str known = { 0 };
+    CLEANUP(map_str_fini) struct map_str known = {};
     const run_list *runs = &results->runs;
     for (size_t first = 0, end = 0; first < runs->len; first = end) {
         while (end < runs->len && runs->ptr[end]->parent == runs->ptr[first]->parent) {

@@ -5,10 +5,11 @@
 #include <math.h>
 
 #include "base/sort.h"
+#include "core/merit.h"
 
 static struct map_u64 labels_of(const struct configuration *configuration)
 {
-    struct map_u64 labels = { 0 };
+    struct map_u64 labels = {};
     for (size_t i = 0; i < configuration->runs.len; i++) {
         const struct result_run *run = configuration->runs.ptr[i];
         if (run->outcome == OUTCOME_RESULT && run->label != 0) {
@@ -21,7 +22,7 @@ static struct map_u64 labels_of(const struct configuration *configuration)
 static void measure(struct configuration *configuration, bool maximize)
 {
     CLEANUP(map_u64_fini) struct map_u64 labels = labels_of(configuration);
-    AUTO_VEC VEC(double) values = { 0 };
+    AUTO_VEC VEC(double) values = {};
     double sum = 0;
     bool is_opposite = false;
     double rank = (double)NAN;
@@ -64,7 +65,7 @@ static bool shares_label(const struct configuration *configuration,
  * or with lost runs, and the median does for the rest. */
 static void mark_complete(const configuration_list *rivals)
 {
-    AUTO_VEC VEC(int64_t) counts = { 0 };
+    AUTO_VEC VEC(int64_t) counts = {};
     const struct configuration *fullest = NULL;
     for (size_t i = 0; i < rivals->len; i++) {
         struct configuration *one = rivals->ptr[i];
@@ -89,14 +90,18 @@ static void mark_complete(const configuration_list *rivals)
     }
 }
 
+static struct merit merit_of(const struct configuration *one, double tolerance)
+{
+    return (struct merit){ .lost_runs = (uint32_t)one->lost,
+                           .incomplete = !one->is_complete,
+                           .loss = one->loss + tolerance };
+}
+
 static bool is_better(const struct configuration *a, const struct configuration *b)
 {
-    if (a->lost != b->lost) {
-        return a->lost < b->lost;
-    }
-    return a->is_complete != b->is_complete
-               ? a->is_complete
-               : a->loss + RESULT_TIE_TOLERANCE * fabs(a->loss) < b->loss;
+    double tolerance = isfinite(a->loss) ? RESULT_TIE_TOLERANCE * fabs(a->loss) : 0;
+    const struct merit merits[] = { merit_of(a, tolerance), merit_of(b, 0) };
+    return merit_cmp(&merits[0], &merits[1]) < 0;
 }
 
 int configuration_cmp(const struct configuration *a, const struct configuration *b)
@@ -121,7 +126,7 @@ static void select_best(struct result_cell *cell)
 
 void run_table_select(struct run_table *results, bool selects)
 {
-    CLEANUP(map_str_fini) struct map_str known = { 0 };
+    CLEANUP(map_str_fini) struct map_str known = {};
     for (size_t i = 0; i < results->configurations.len; i++) {
         struct configuration *one = results->configurations.ptr[i];
         AUTO_STRBUF struct strbuf key = STRBUF_INIT(SIZE_MAX / 2);

@@ -22,9 +22,9 @@ void anchor_destroy(struct anchor *anchor);
 
 /* ERR_STATE: the directory was deleted, moved or replaced. A file system that fails
  * for a moment is no error. Accepts NULL. */
-enum err_code anchor_check(const struct anchor *anchor, struct err *err) MUST_USE;
+enum err_code anchor_check(const struct anchor *anchor, struct err *err);
 /* The same for each anchor of the process whose directory is at, above or below `path`.
  * The path must be a real one, unless its parent exists. */
-enum err_code anchor_check_path(const char *path, struct err *err) MUST_USE;
+enum err_code anchor_check_path(const char *path, struct err *err);
 
 #endif

@@ -59,7 +59,7 @@ char *cache_root_default(const char *work_dir)
 static enum err_code claim(struct cache_entry *entry, struct err *err)
 {
     AUTO_FREE char *owner = mem_printf("%s" OWNER_SUFFIX, entry->dir);
-    struct err why = { 0 };
+    struct err why = {};
     enum err_code code = claim_take(owner, &why);
     if (code == ERR_OK) {
         entry->owner = mem_take(&owner);
@@ -313,7 +313,7 @@ add_kept(struct kept_list *list, const char *root, const char *kind, struct str 
 {
     AUTO_FREE char *path = mem_printf("%s/%s/%.*s.done", root, kind, STR_ARG(name));
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(DONE_BYTES_MAX);
-    struct stat status = { 0 };
+    struct stat status = {};
     uint64_t bytes = 0;
     bool whole = stat(path, &status) == 0 && fsx_read_file(path, &text, NULL) == ERR_OK
                  && num_parse_u64(str_trim(strbuf_str(&text)), &bytes) == ERR_OK;
@@ -387,7 +387,7 @@ remove_kept(struct uv_loop_s *loop, const char *root, const struct kept *kept)
 
 void cache_trim(struct uv_loop_s *loop, const char *root, uint64_t bytes_max)
 {
-    struct kept_list list = { 0 };
+    struct kept_list list = {};
     AUTO_DIR struct dir dir = dir_open(root);
     while (dir_next(&dir)) {
         if (dir.name[0] != '.') {

@@ -46,12 +46,11 @@ enum err_code cache_open(const char *root,
                          const char *kind,
                          const char *name,
                          struct cache_entry *entry_out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* Looks again at an entry that is BUSY; its state may change. */
-enum err_code cache_retry(struct cache_entry *entry, struct err *err) MUST_USE;
+enum err_code cache_retry(struct cache_entry *entry, struct err *err);
 /* The folder of an entry that is MINE is whole and on disk: it becomes READY. */
-enum err_code
-cache_keep(struct cache_entry *entry, uint64_t bytes, struct err *err) MUST_USE;
+enum err_code cache_keep(struct cache_entry *entry, uint64_t bytes, struct err *err);
 /* The folder of an entry that is READY is not as it should be: nobody takes it any
  * more. The entry is BUSY until all have let go of it, and then to be made anew. */
 void cache_spoil(struct cache_entry *entry);

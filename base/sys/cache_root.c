@@ -66,7 +66,7 @@ enum err_code cache_root_choose(const char *given,
 {
     AUTO_FREE char *root =
         given != NULL ? mem_strdup(given) : cache_root_default(work_dir);
-    struct err why = { 0 };
+    struct err why = {};
     enum err_code code = cache_root_check(root, &why);
     if (code != ERR_OK && given != NULL) {
         return err_set(err, code, "%s", why.msg);
@@ -125,7 +125,7 @@ static void add_folder(const char *path, struct cache_usage *usage)
 void cache_root_usage(const char *root, struct cache_usage *usage_out)
 {
     AUTO_DIR struct dir dir = dir_open(root);
-    *usage_out = (struct cache_usage){ 0 };
+    *usage_out = (struct cache_usage){};
     while (dir_next(&dir)) {
         AUTO_FREE char *path = fsx_path_join(root, dir.name);
         if (dir.name[0] != '.') {

@@ -13,7 +13,7 @@
 #define CACHE_BYTES_DEFAULT ((uint64_t)20 * 1024 * 1024 * 1024)
 
 /* Fails unless the directory is ours and writable, or can be created. */
-enum err_code cache_root_check(const char *root, struct err *err) MUST_USE;
+enum err_code cache_root_check(const char *root, struct err *err);
 
 /* Commands without --cache-size keep to the limit of the last agent that started. */
 void cache_root_record_limit(const char *root, uint64_t bytes);
@@ -27,7 +27,7 @@ uint64_t cache_root_limit(const char *root);
 enum err_code cache_root_choose(const char *given,
                                 const char *work_dir,
                                 char **root_out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 struct cache_usage {
     size_t entries; /* projects, inputs and environments that are whole */

@@ -22,7 +22,7 @@
 #define CLAIM_HOME_STALE_MS   ((int64_t)10000)
 
 /* ERR_LOCKED: a live process holds it, which may be this one. */
-enum err_code claim_take(const char *path, struct err *err) MUST_USE;
+enum err_code claim_take(const char *path, struct err *err);
 /* NFS 3 keeps a dead machine's flock for ever. If another machine has not refreshed the
  * claim for stale_ms, removes it and the file that its owner had locked, if any. */
 void claim_break_lock(const char *path, const char *lock, int64_t stale_ms);

@@ -13,11 +13,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/minmax.h"
 #include "base/sys/kernel_numbers.h"
 
 static struct timespec read_clock(clockid_t id)
 {
-    struct timespec t = { 0 };
+    struct timespec t = {};
     int failed = clock_gettime(id, &t);
     ASSERT(failed == 0);
     return t;
@@ -49,7 +50,7 @@ static void entropy_from_file(unsigned char *at, size_t n)
     while (n > 0) {
         ssize_t got = read(fd, at, n);
         ASSERT(got > 0 || (got < 0 && errno == EINTR));
-        at += got > 0 ? got : 0;
+        at += MAX_OF(got, 0);
         n -= got > 0 ? (size_t)got : 0;
     }
     close(fd);

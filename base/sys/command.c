@@ -12,6 +12,8 @@
 #include "base/sys/command.h"
 
 #include "base/bits.h"
+#include "base/mem.h"
+#include "base/minmax.h"
 #include "base/str.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -27,6 +29,8 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include <uv.h>
 
 /* Since glibc 2.26; older ones refuse it when the program runs. */
 #ifndef POSIX_SPAWN_SETSID
@@ -68,29 +72,25 @@ static bool is_changed(const char *entry, const char *const *changes)
     return false;
 }
 
-struct environment {
-    VEC(const char *) entries;
-};
-
-/* Borrows all texts; ends in NULL. */
-static void join_environment(const struct command *command, struct environment *out)
+const char **command_environment(const char *const *inherited,
+                                 const char *const *changes)
 {
-    static const char *const none[] = { NULL };
-    const char *const *changes =
-        command->environment != NULL ? command->environment : none;
-    const char *const *entry =
-        command->inherited != NULL ? command->inherited : (const char *const *)environ;
-    for (; *entry != NULL; entry++) {
-        if (!is_changed(*entry, changes)) {
-            vec_push(&out->entries, *entry);
+    static const char *const none[] = { nullptr };
+    VEC(const char *) entries = {};
+    changes = changes != nullptr ? changes : none;
+    inherited = inherited != nullptr ? inherited : (const char *const *)environ;
+    for (; *inherited != nullptr; inherited++) {
+        if (!is_changed(*inherited, changes)) {
+            vec_push(&entries, *inherited);
         }
     }
-    for (; *changes != NULL; changes++) {
-        if (strchr(*changes, '=') != NULL) {
-            vec_push(&out->entries, *changes);
+    for (; *changes != nullptr; changes++) {
+        if (strchr(*changes, '=') != nullptr) {
+            vec_push(&entries, *changes);
         }
     }
-    vec_push(&out->entries, NULL);
+    vec_push(&entries, nullptr);
+    return entries.ptr;
 }
 
 /* With signals as a program expects them: we may ignore SIGPIPE. */
@@ -100,8 +100,8 @@ static int spawn(const struct command *command, const int ends[3], pid_t *pid_ou
     posix_spawnattr_t attributes;
     sigset_t none;
     sigset_t defaults;
-    struct environment environment = { 0 };
-    join_environment(command, &environment);
+    AUTO_FREE const char **environment =
+        command_environment(command->inherited, command->environment);
     sigemptyset(&none);
     sigemptyset(&defaults);
     sigaddset(&defaults, SIGPIPE);
@@ -118,25 +118,16 @@ static int spawn(const struct command *command, const int ends[3], pid_t *pid_ou
     posix_spawnattr_setsigmask(&attributes, &none);
     posix_spawnattr_setsigdefault(&attributes, &defaults);
     int rc = posix_spawnp(pid_out, command->argv[0], &actions, &attributes,
-                          unconst(command->argv), unconst(environment.entries.ptr));
+                          unconst(command->argv), unconst(environment));
     posix_spawn_file_actions_destroy(&actions);
     posix_spawnattr_destroy(&attributes);
-    vec_fini(&environment.entries);
     return rc;
 }
 
 /* Both ends closed on exec; the read end does not wait. */
 static int make_pipe(int ends[2])
 {
-    if (pipe(ends) != 0) {
-        return errno;
-    }
-    for (int i = 0; i < 2; i++) {
-        if (fcntl(ends[i], F_SETFD, FD_CLOEXEC) != 0) {
-            return errno;
-        }
-    }
-    return fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0 ? errno : 0;
+    return -uv_pipe(ends, UV_NONBLOCK_PIPE, 0);
 }
 
 /* The input as an open file that is only in memory; -1 with errno. */
@@ -192,7 +183,7 @@ start(const struct command *command, struct child *child, struct err *err)
 static void add_some(struct strbuf *buf, const char *bytes, size_t n)
 {
     size_t room = buf->max - buf->len;
-    strbuf_add(buf, bytes, n < room ? n : room);
+    strbuf_add(buf, bytes, MIN_OF(n, room));
     buf->toobig = buf->toobig || n > room;
 }
 

@@ -34,8 +34,12 @@ struct command {
  * its exit status was not 0; the message is a line it wrote to standard error: the
  * first that begins with fatal: or error:, else the last
  */
-enum err_code command_run(const struct command *command,
-                          struct strbuf *out,
-                          struct err *err) MUST_USE;
+enum err_code
+command_run(const struct command *command, struct strbuf *out, struct err *err);
+
+/* The environment that a command with these members gets. The caller frees the array,
+ * which borrows all strings. */
+const char **command_environment(const char *const *inherited,
+                                 const char *const *changes) MUST_USE;
 
 #endif

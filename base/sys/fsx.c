@@ -182,7 +182,7 @@ enum err_code fsx_write_atomic(
     }
     unlink(tmp); /* may never have existed */
     if (err != NULL) {
-        err_wrap(err, "writing '%s'", path);
+        (void)err_wrap(err, "writing '%s'", path);
     }
     return code;
 }
@@ -272,7 +272,7 @@ enum err_code fsx_read_text(const char *path, struct strbuf *buf, struct err *er
  * note, empty if there is none. */
 static pid_t read_holder(int fd, char note[FSX_NOTE_BYTES_MAX + 1])
 {
-    char text[NUM_TEXT_SIZE + FSX_NOTE_BYTES_MAX + 2] = { 0 };
+    char text[NUM_TEXT_SIZE + FSX_NOTE_BYTES_MAX + 2] = {};
     ssize_t n = pread(fd, text, sizeof text - 1, 0);
     struct str rest = str_from(text);
     struct str line = str_from("");

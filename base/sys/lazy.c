@@ -9,9 +9,10 @@
 #include <unistd.h>
 
 static const struct {
+    bool required;
     const char *file, *package;
 } libraries[] = {
-#define X(name, file, package) { file, package },
+#define X(name, required, file, package) { required, file, package },
 #include "base/sys/lazy.def"
 #undef X
 };
@@ -19,6 +20,11 @@ static const struct {
 const char *lazy_file(enum lazy_library library)
 {
     return libraries[library].file;
+}
+
+bool lazy_is_required(enum lazy_library library)
+{
+    return libraries[library].required;
 }
 
 static void *load(enum lazy_library library)
@@ -36,18 +42,24 @@ static enum err_code load_error(enum lazy_library library, struct err *err)
 {
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps the text per thread */
     const char *cause = dlerror();
-    return err_set(err, ERR_IO, "cannot load %s (Debian package %s): %s",
-                   lazy_file(library), libraries[library].package, cause);
+    return err_set(err, libraries[library].required ? ERR_IO : ERR_INVALID,
+                   "cannot load %s (Debian package %s): %s", lazy_file(library),
+                   libraries[library].package, cause);
+}
+
+enum err_code lazy_load(enum lazy_library library, struct err *err)
+{
+    return load(library) != nullptr ? ERR_OK : load_error(library, err);
 }
 
 enum err_code lazy_load_all(struct err *err)
 {
-    for (enum lazy_library library = 0; library < LAZY_NR; library++) {
-        if (load(library) == NULL) {
-            return load_error(library, err);
-        }
+    enum err_code code = ERR_OK;
+    for (enum lazy_library library = 0; library < LAZY_NR && code == ERR_OK;
+         library++) {
+        code = libraries[library].required ? lazy_load(library, err) : ERR_OK;
     }
-    return ERR_OK;
+    return code;
 }
 
 lazy_fn lazy_find(_Atomic lazy_fn *cache, enum lazy_library library, const char *name)
@@ -60,8 +72,8 @@ lazy_fn lazy_find(_Atomic lazy_fn *cache, enum lazy_library library, const char 
     void *handle = load(library);
     void *address = handle != NULL ? dlsym(handle, name) : NULL;
     if (address == NULL) {
-        struct err err = { 0 };
-        load_error(library, &err);
+        struct err err = {};
+        (void)load_error(library, &err);
         (void)fprintf(stderr, "winnow: %s\n", err.msg);
         _exit(1);
     }

@@ -15,7 +15,7 @@
 #include "base/err.h"
 
 enum lazy_library {
-#define X(name, file, package) LAZY_##name,
+#define X(name, required, file, package) LAZY_##name,
 #include "base/sys/lazy.def"
 #undef X
     LAZY_NR
@@ -25,13 +25,18 @@ typedef void (*lazy_fn)(void);
 
 /* The library's file name, as for dlopen. */
 const char *lazy_file(enum lazy_library library);
+bool lazy_is_required(enum lazy_library library);
+
+/* Loads the library now. Fails with ERR_IO if it is required, otherwise with
+ * ERR_INVALID; the message names it and its package. */
+enum err_code lazy_load(enum lazy_library library, struct err *err);
 
 /* Loads the library now, while there is time to spare. An error is left to its use. */
 void lazy_preload(enum lazy_library library);
 
-/* Loads all libraries now, for a process that must not fail halfway through its work.
- * ERR_IO: one cannot be loaded; the message names it and its package. */
-enum err_code lazy_load_all(struct err *err) MUST_USE;
+/* Loads all required libraries now, for a process that must not fail halfway through
+ * its work. */
+enum err_code lazy_load_all(struct err *err);
 
 /* Looks the function up, unless *cache has it. Any thread. If the library is missing,
  * exits with status 1 and the same message. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* libcurl.h – loads libcurl on first use. Linking it would add 50 % to the startup time
- * of `winnow`, including `winnow log` in trials. Thread-safe. */
+/* libcurl.h – the functions of libcurl, which is loaded on first use. Thread-safe. */
 #ifndef BASE_SYS_LIBCURL_H
 #define BASE_SYS_LIBCURL_H
 
@@ -8,39 +7,33 @@
 #define CURL_DISABLE_TYPECHECK
 #include <curl/curl.h>
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/sys/lazy.h"
 
-struct libcurl {
-    CURL *(*init)(void);
-    CURLcode (*set)(CURL *curl, CURLoption option, ...);
-    CURLcode (*perform)(CURL *curl);
-    CURLcode (*get)(CURL *curl, CURLINFO info, ...);
-    const char *(*words)(CURLcode code);
-    void (*cleanup)(CURL *curl);
-    void (*reset)(CURL *curl);
-    struct curl_slist *(*append)(struct curl_slist *list, const char *text);
-    void (*free_list)(struct curl_slist *list);
-    curl_version_info_data *(*version)(CURLversion age);
-    CURLM *(*multi_init)(void);
-    CURLMcode (*multi_add)(CURLM *multi, CURL *curl);
-    CURLMcode (*multi_remove)(CURLM *multi, CURL *curl);
-    CURLMcode (*multi_perform)(CURLM *multi, int *running);
-    CURLMcode (*multi_wait)(CURLM *multi,
-                            struct curl_waitfd *more,
-                            unsigned more_len,
-                            int timeout_ms,
-                            int *ready);
-    CURLMsg *(*multi_read)(CURLM *multi, int *left);
-    CURLMcode (*multi_cleanup)(CURLM *multi);
-};
-
-/* It stays loaded. ERR_INVALID: it is missing; the message names the package. */
-enum err_code libcurl_load(struct libcurl *out, struct err *err) MUST_USE;
+#undef curl_easy_getinfo
+#undef curl_easy_setopt
+/* clang-format off */
+#define curl_easy_cleanup LAZY(CURL, curl_easy_cleanup)
+#define curl_easy_getinfo LAZY(CURL, curl_easy_getinfo)
+#define curl_easy_init LAZY(CURL, curl_easy_init)
+#define curl_easy_perform LAZY(CURL, curl_easy_perform)
+#define curl_easy_reset LAZY(CURL, curl_easy_reset)
+#define curl_easy_setopt LAZY(CURL, curl_easy_setopt)
+#define curl_easy_strerror LAZY(CURL, curl_easy_strerror)
+#define curl_multi_add_handle LAZY(CURL, curl_multi_add_handle)
+#define curl_multi_cleanup LAZY(CURL, curl_multi_cleanup)
+#define curl_multi_info_read LAZY(CURL, curl_multi_info_read)
+#define curl_multi_init LAZY(CURL, curl_multi_init)
+#define curl_multi_perform LAZY(CURL, curl_multi_perform)
+#define curl_multi_remove_handle LAZY(CURL, curl_multi_remove_handle)
+#define curl_multi_wait LAZY(CURL, curl_multi_wait)
+#define curl_slist_append LAZY(CURL, curl_slist_append)
+#define curl_slist_free_all LAZY(CURL, curl_slist_free_all)
+#define curl_version_info LAZY(CURL, curl_version_info)
+/* clang-format on */
 
 /* Sets the options that all requests share. `authorities` is a CA bundle, or NULL for
  * the one that curl would use. Returns false if the request and its redirects cannot be
  * restricted to HTTP and HTTPS. */
-bool libcurl_prepare(const struct libcurl *lib, CURL *curl, const char *authorities);
+bool libcurl_prepare(CURL *curl, const char *authorities);
 
 #endif

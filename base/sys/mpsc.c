@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 #include <pthread.h>
 
@@ -86,7 +87,7 @@ enum err_code mpsc_try_push(struct mpsc *queue, void *item)
 
 static size_t pop_locked(struct mpsc *queue, void **items, size_t items_cap)
 {
-    size_t n = queue->len < items_cap ? queue->len : items_cap;
+    size_t n = MIN_OF(queue->len, items_cap);
     for (size_t i = 0; i < n; i++) {
         items[i] = queue->ring[(queue->head + i) % queue->cap];
     }

@@ -18,9 +18,9 @@ struct mpsc *mpsc_create(size_t capacity) MUST_USE;
 void mpsc_destroy(struct mpsc *queue);
 
 /* Waits while the queue is full. ERR_CLOSED: not taken, the caller still owns it. */
-enum err_code mpsc_push(struct mpsc *queue, void *item) MUST_USE;
+enum err_code mpsc_push(struct mpsc *queue, void *item);
 /* As push, but ERR_AGAIN instead of waiting. */
-enum err_code mpsc_try_push(struct mpsc *queue, void *item) MUST_USE;
+enum err_code mpsc_try_push(struct mpsc *queue, void *item);
 /* Waits for items, then moves up to items_cap of them out in order; gives their number.
  * 0 only when the queue is closed and empty. */
 size_t mpsc_pop_all(struct mpsc *queue, void **items, size_t items_cap) MUST_USE;

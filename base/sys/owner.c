@@ -41,7 +41,7 @@ describe_repair(const char *dir, const char *example, uid_t uid, struct err *err
     AUTO_FREE char *name = user_name(geteuid());
     /* `chown NAME:` needs an entry in the password database. */
     AUTO_FREE char *user =
-        user_find(name, &(uid_t){ 0 })
+        user_find(name, &(uid_t){})
             ? mem_printf("%s:", name)
             : mem_printf("%u:%u", (unsigned)geteuid(), (unsigned)getegid());
     AUTO_STRBUF struct strbuf words = STRBUF_INIT(SIZE_MAX / 2);

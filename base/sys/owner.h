@@ -18,7 +18,7 @@ enum owner_search {
 enum err_code owner_check(const char *dir,
                           const char *names,
                           enum owner_search search,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Returns `code`. If that is ERR_DENIED, an error of owner_check replaces `err`. */
 enum err_code

@@ -18,9 +18,8 @@ static void removal_run(uv_work_t *work)
     IGNORE_ERR(fsx_remove_tree(removal->dir, NULL), "what stays goes at next start");
 }
 
-static void removal_done(uv_work_t *work, int status)
+static void removal_done(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct removal *removal = container_of(work, struct removal, work);
     mem_free(removal->dir);
     mem_free(removal);

@@ -9,7 +9,6 @@
 
 /* Appends the file to buf, as fsx_read_file does. ERR_DENIED, with what to do about it,
  * when anybody but its owner may read or change it. */
-enum err_code
-secret_file_read(const char *path, struct strbuf *buf, struct err *err) MUST_USE;
+enum err_code secret_file_read(const char *path, struct strbuf *buf, struct err *err);
 
 #endif

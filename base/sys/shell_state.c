@@ -19,7 +19,7 @@ void shell_state_capture(struct strbuf *out)
 
 const char **shell_state_words(struct str state)
 {
-    VEC(const char *) words = { 0 };
+    VEC(const char *) words = {};
     for (size_t at = 0; at < state.len; at += strlen(state.ptr + at) + 1) {
         vec_push(&words, state.ptr + at);
     }

@@ -106,7 +106,7 @@ static void end_add(const struct end *end, bool v6, struct strbuf *out)
 /* The numeric field at index `wanted` of `rest`; runs of spaces separate fields. */
 static uint64_t field(struct str rest, unsigned wanted)
 {
-    struct str word = { 0 };
+    struct str word = {};
     uint64_t number = 0;
     while (str_split_next(&rest, ' ', &word)) {
         if (word.len > 0 && wanted-- == 0) {
@@ -169,8 +169,8 @@ socket_owner(const struct sockaddr *peer, const struct sockaddr *here, uid_t *ui
 
 enum err_code socket_owner_of_fd(int fd, uid_t *uid_out)
 {
-    struct sockaddr_storage peer = { 0 };
-    struct sockaddr_storage here = { 0 };
+    struct sockaddr_storage peer = {};
+    struct sockaddr_storage here = {};
     socklen_t peer_len = sizeof peer;
     socklen_t here_len = sizeof here;
     if (getpeername(fd, (struct sockaddr *)&peer, &peer_len) != 0

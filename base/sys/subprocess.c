@@ -14,6 +14,9 @@
 #include <uv.h>
 
 #include "base/base.h"
+#include "base/bits.h"
+#include "base/minmax.h"
+#include "base/sys/command.h"
 #include "base/sys/fsx.h"
 
 #define READ_BYTES    ((size_t)64 * 1024)
@@ -46,18 +49,16 @@ static void deliver(struct subprocess *self, const uv_pipe_t *pipe, size_t len)
     }
 }
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *handle, size_t, uv_buf_t *buf)
 {
     struct subprocess *self = handle->data;
-    UNUSED(suggested);
     *buf = uv_buf_init(self->buffer, sizeof self->buffer);
 }
 
-static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buf)
+static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *)
 {
     struct subprocess *self = stream->data;
     const uv_pipe_t *pipe = (const uv_pipe_t *)stream;
-    UNUSED(buf);
     if (len > 0) {
         deliver(self, pipe, (size_t)len);
     } else if (len < 0) {
@@ -110,7 +111,7 @@ static void queue_rest(uv_stream_t *in, const uv_buf_t *bufs, size_t len, size_t
     struct queued_write *queued = mem_alloc(sizeof *queued);
     AUTO_STRBUF struct strbuf rest = STRBUF_INIT(SIZE_MAX / 2);
     for (size_t i = 0; i < len; i++) {
-        size_t skip = done < bufs[i].len ? done : bufs[i].len;
+        size_t skip = MIN_OF(done, bufs[i].len);
         strbuf_add(&rest, bufs[i].base + skip, bufs[i].len - skip);
         done -= skip;
     }
@@ -126,7 +127,7 @@ static void queue_rest(uv_stream_t *in, const uv_buf_t *bufs, size_t len, size_t
 void subprocess_write(struct subprocess *self, const struct str *parts, size_t len)
 {
     uv_stream_t *in = (uv_stream_t *)&self->pipes[STDIN_FILENO];
-    uv_buf_t bufs[PARTS_MAX] = { 0 };
+    uv_buf_t bufs[PARTS_MAX] = {};
     size_t all = 0;
     ASSERT(len <= PARTS_MAX);
     if (uv_is_closing((uv_handle_t *)in)) {
@@ -230,34 +231,23 @@ static void on_timeout(uv_timer_t *timer)
 
 /* ---- start ---- */
 
-typedef VEC(char *) environment;
-
-/* Borrows the configured environment. Returns the one entry that is new (owned), or
- * NULL. */
-static char *
-make_environment(const struct subprocess_config *config, int out, environment *env)
+/* The new entry for `stdout_variable`, or nullptr. */
+static char *stdout_entry(const struct subprocess_config *config, int out)
 {
     const char *name = config->stdout_variable;
-    size_t len = name != NULL ? strlen(name) : 0;
+    if (name == nullptr) {
+        return nullptr;
+    }
+    size_t len = strlen(name);
     const char *before = "";
-    char *added = NULL;
     for (char **at = config->env != NULL ? config->env : environ; *at != NULL; at++) {
-        if (name != NULL && strncmp(*at, name, len) == 0 && (*at)[len] == '=') {
-            before = *at + len + 1;
-        } else {
-            vec_push(env, *at);
-        }
+        before =
+            strncmp(*at, name, len) == 0 && (*at)[len] == '=' ? *at + len + 1 : before;
     }
-    if (name != NULL) {
-        struct stat pipe = { 0 };
-        IGNORE_ERR(fstat(out, &pipe), "then its output is block-buffered");
-        added =
-            mem_printf("%s=%s%spipe:[%llu]", name, before, before[0] != '\0' ? " " : "",
-                       (unsigned long long)pipe.st_ino);
-        vec_push(env, added);
-    }
-    vec_push(env, NULL);
-    return added;
+    struct stat pipe = {};
+    IGNORE_ERR(fstat(out, &pipe), "then its output is block-buffered");
+    return mem_printf("%s=%s%spipe:[%llu]", name, before, before[0] != '\0' ? " " : "",
+                      (unsigned long long)pipe.st_ino);
 }
 
 /* Gives our end to the handle and the program's end to `stdio`. */
@@ -287,20 +277,19 @@ static int spawn(struct subprocess *self)
             rc = open_pipe(&self->pipes[i], i == STDIN_FILENO, &stdio[i]);
         }
     }
-    AUTO_VEC environment env = { 0 };
-    AUTO_FREE char *added =
-        make_environment(config, stdio[STDOUT_FILENO].data.fd, &env);
+    AUTO_FREE char *added = stdout_entry(config, stdio[STDOUT_FILENO].data.fd);
+    AUTO_FREE const char **env = command_environment(
+        (const char *const *)config->env, (const char *[]){ added, nullptr });
     uv_process_options_t options = {
         .file = config->argv[0],
         .args = config->argv,
-        .env = env.ptr,
+        .env = unconst(env),
         .cwd = config->cwd,
         .flags = config->own_group || config->own_session ? UV_PROCESS_DETACHED : 0,
         .exit_cb = on_process_exit,
         .stdio = stdio,
         .stdio_count = STREAMS,
     };
-    UNUSED(added);
     rc = rc != 0 ? rc : uv_spawn(config->loop, &self->process, &options);
     for (size_t i = 0; i < STREAMS; i++) {
         fsx_fd_cleanup(&stdio[i].data.fd);

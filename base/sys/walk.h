@@ -45,7 +45,7 @@ void walk_prune(struct walk *walk);
 /* Skips the remaining entries of the directory that holds the current one. */
 void walk_skip_siblings(struct walk *walk);
 /* Fails if an entry could not be read. */
-enum err_code walk_check(const struct walk *walk, struct err *err) MUST_USE;
+enum err_code walk_check(const struct walk *walk, struct err *err);
 void walk_close(struct walk *walk);
 #define AUTO_WALK CLEANUP(walk_close)
 

@@ -24,6 +24,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "proto/codec.h"
 #include "proto/transport_zmq.h"
@@ -71,7 +72,7 @@ static void send_envelope(struct generator *g, const Winnow__Envelope *env)
 {
     uint8_t *data = NULL;
     size_t len = 0;
-    struct err err = { 0 };
+    struct err err = {};
     if (codec_pack(env, &data, &len, &err) != ERR_OK
         || transport_send(g->transport, g->peer, data, len) != ERR_OK) {
         fprintf(stderr, "generator: cannot send: %s\n", err.msg);
@@ -146,7 +147,7 @@ static void send_report(struct generator *g, struct attempt *attempt)
         attempt->sent_seq++;
     }
     uint64_t left = attempt->points - attempt->next_point;
-    size_t n = (size_t)(left < g->batch ? left : g->batch);
+    size_t n = (size_t)(MIN_OF(left, g->batch));
     fill_points(g, attempt, n);
     report.names = names;
     report.n_names = g->metrics > 0 ? g->metrics : 1;
@@ -322,7 +323,7 @@ int main(int argc, char **argv)
     map_u64_init(&g.attempts);
     g.decoder = codec_decoder_create(MSG_FROM_COORDINATOR);
     uv_loop_init(&g.loop);
-    struct err err = { 0 };
+    struct err err = {};
     if (zmq_hub_create(&g.loop, &g.hub, &err) != ERR_OK) {
         fprintf(stderr, "bench_generator: %s\n", err.msg);
         return 1;

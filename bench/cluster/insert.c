@@ -93,7 +93,7 @@ static void put_series(const struct bench *bench, int64_t series, int64_t step)
 
 static void open_store(struct bench *bench, const char *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     if (store_open(home, &store, &err) != ERR_OK) {
         fprintf(stderr, "bench_insert: %s\n", err.msg);

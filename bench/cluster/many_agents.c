@@ -65,7 +65,7 @@ static void say(int64_t ms)
 static void connect_more(struct crowd *crowd)
 {
     struct transport_zmq_config *config = &crowd->config;
-    struct err err = { 0 };
+    struct err err = {};
     while (crowd->connected < crowd->count
            && crowd->connected - crowd->working < CONNECTING_MAX) {
         struct one *one = &crowd->all[crowd->connected];
@@ -109,10 +109,9 @@ static void on_beat(uv_timer_t *timer)
     }
 }
 
-static void on_room(uv_handle_t *handle, size_t size, uv_buf_t *buf)
+static void on_room(uv_handle_t *handle, size_t, uv_buf_t *buf)
 {
     struct crowd *crowd = handle->data;
-    UNUSED(size);
     *buf = uv_buf_init(crowd->byte, sizeof crowd->byte);
 }
 
@@ -128,10 +127,9 @@ static void finish_held(struct crowd *crowd)
     }
 }
 
-static void on_input(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
+static void on_input(uv_stream_t *stream, ssize_t n, const uv_buf_t *)
 {
     struct crowd *crowd = stream->data;
-    UNUSED(buf);
     if (n > 0) {
         finish_held(crowd);
     }
@@ -180,7 +178,7 @@ int main(int argc, char **argv)
 {
     struct crowd crowd = { .count = 0 };
     struct keys_agent keys;
-    struct err err = { 0 };
+    struct err err = {};
     uint64_t first = 0;
     uint64_t count = 0;
     if (argc != 5 || num_parse_u64(str_from(argv[3]), &first) != ERR_OK

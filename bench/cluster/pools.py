@@ -29,7 +29,7 @@ Json = dict[str, Any]
 SHORT = """sweep: 1
 name: short
 command: [sh, -c, "sleep {seconds}; echo done=1"]
-objective: {{metric: done, goal: min}}
+objective: {{metric: done, goal: min}}  # reads WINNOW_PARAMS
 space: {{n: {{int: [1, {trials}]}}}}
 search: {{sampler: grid}}
 """

@@ -25,7 +25,7 @@ import packed  # noqa: E402
 FLEET = """sweep: 1
 name: fleet
 command: [sh, -c, 'cat part-0 >/dev/null; echo value=1']
-objective: {{metric: value, goal: max}}
+objective: {{metric: value, goal: max}}  # reads WINNOW_PARAMS
 space: {{x: {{int: [1, {trials}]}}}}
 search: {{sampler: grid}}
 run: {{resources: {{cpus: 0}}}}
@@ -33,7 +33,7 @@ run: {{resources: {{cpus: 0}}}}
 STOPS = """sweep: 1
 name: stops
 command: {command}
-objective: {{metric: loss, goal: min}}
+objective: {{metric: loss, goal: min}}  # reads WINNOW_PARAMS
 space:
   lines: {{int: [1, 3]}}
   phase: {{float: [0, 1]}}

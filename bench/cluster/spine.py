@@ -24,7 +24,7 @@ import time
 SWEEP = """sweep: 1
 name: bench
 command: {command}
-objective: {{metric: acc, goal: max}}
+objective: {{metric: acc, goal: max}}  # reads WINNOW_PARAMS
 space:
   x: {{float: [0, 1]}}
 search: {{sampler: random}}
@@ -59,7 +59,7 @@ def memory_kib(pid):
 GRID = """sweep: 1
 name: bench
 command: {command}
-objective: {{metric: acc, goal: max}}
+objective: {{metric: acc, goal: max}}  # reads WINNOW_PARAMS
 space:
   n: {{int: [0, {last}]}}
 search: {{sampler: grid}}

@@ -20,7 +20,7 @@ SWEEP = """sweep: 1
 name: {name}
 project: {{package: false}}
 command: ["true"]
-objective: {{metric: acc, goal: max}}
+objective: {{metric: acc, goal: max}}  # reads WINNOW_PARAMS
 space: {{lr: {{float: [1.0e-5, 1], scale: log}}, depth: {{int: [1, 12]}},
   dropout: {{float: [0, 0.5]}}, momentum: {{float: [0.5, 1]}}, opt: [sgd, adam, lion],
   batch: [16, 32, 64, 128], decay: {{float: [1.0e-6, 0.1], scale: log}},

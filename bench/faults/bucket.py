@@ -29,7 +29,7 @@ BUCKET = "winnow"
 SWEEP = """sweep: 1
 name: files
 command: [sh, -c, {script}]
-objective: {{metric: v}}
+objective: {{metric: v}}  # reads WINNOW_PARAMS
 space: {{n: {{int: [1, {trials}]}}}}
 search: {{sampler: grid}}
 project: {{package: false}}

@@ -20,7 +20,7 @@ SWEEPS = {
     "grid": """sweep: 1
 name: grid
 command: [sh, -c, "%s"]
-objective: {metric: value, goal: max}
+objective: {metric: value, goal: max}  # reads WINNOW_PARAMS
 space:
   x: {int: [1, 10]}
   y: {int: [1, 12]}
@@ -30,7 +30,7 @@ run: {grace: 1s, resources: {cpus: 0}}
     "random": """sweep: 1
 name: random
 command: [sh, -c, "%s"]
-objective: {metric: value, goal: max}
+objective: {metric: value, goal: max}  # reads WINNOW_PARAMS
 space:
   x: {float: [0, 1]}
   y: {float: [1e-3, 1e3], scale: log}

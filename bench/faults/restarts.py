@@ -27,7 +27,7 @@ POINTS = 3  # printed by each trial: at its start, in between, at its end
 SWEEP = """sweep: 1
 name: restarts
 command: [sh, -c, {script}]
-objective: {{metric: value, goal: max}}
+objective: {{metric: value, goal: max}}  # reads WINNOW_PARAMS
 space:
   n: {{int: [0, {last}]}}
 search: {{sampler: grid}}

@@ -86,7 +86,9 @@ class Winnow:
             file.update(space=space | problem.fidelity, budget={"time": f"{end * UNIT_S:.0f}s"})
         if method == "pruner":
             file.update(stop={"pruner": "auto"})
-        self.method, self.directory = method, tempfile.TemporaryDirectory()
+        if method == "asha":
+            file.update(search={"sampler": "random", "seed": seed}, stop={"pruner": "asha"})
+        self.pruning, self.directory = "stop" in file, tempfile.TemporaryDirectory()
         path = Path(self.directory.name, "sweep.yaml")
         path.write_text(json.dumps(file))
         self.process: Any = subprocess.Popen([program, "ask-tell", path], text=True, bufsize=1,
@@ -104,7 +106,11 @@ class Winnow:
         return response["trial"], response["params"]
 
     def prunes(self, trial: int, step: int, loss: float) -> bool:
-        return self.method == "pruner" and self.request(report=trial, step=step, value=loss)["stop"]
+        value = loss if math.isfinite(loss) else "NaN"
+        return self.pruning and self.request(report=trial, step=step, value=value)["stop"]
+
+    def fail(self, trial: int) -> None:
+        self.request(tell=trial, state="failed")
 
     def tell(self, trial: int, loss: float, pruned: bool, duration: float) -> None:
         outcome: Point = {"state": "pruned"} if pruned else {"value": loss}
@@ -116,11 +122,14 @@ class Winnow:
 
 
 class Optuna:
-    def __init__(self, problem: Any, seed: int) -> None:
+    def __init__(self, problem: Any, seed: int, defaults: bool = False) -> None:
         self.optuna = optuna = import_module("optuna")
         optuna.logging.set_verbosity(optuna.logging.ERROR)
         self.space = problem.space
         self.trials: List[Any] = []
+        if defaults:
+            self.study = optuna.create_study(sampler=optuna.samplers.TPESampler(seed=seed))
+            return
         self.study = optuna.create_study(  # the name assigns trials to brackets
             study_name=str(seed), sampler=optuna.samplers.TPESampler(seed=seed, constant_liar=True),
             pruner=optuna.pruners.HyperbandPruner(max_resource=problem.steps))
@@ -135,6 +144,9 @@ class Optuna:
     def prunes(self, trial: int, step: int, loss: float) -> bool:
         self.trials[trial].report(loss, step)
         return bool(self.trials[trial].should_prune())
+
+    def fail(self, trial: int) -> None:
+        self.study.tell(trial, state=self.optuna.trial.TrialState.FAIL)
 
     def tell(self, trial: int, loss: float, pruned: bool, duration: float) -> None:
         self.study.tell(trial, *((None, self.optuna.trial.TrialState.PRUNED) if pruned else [loss]))

@@ -22,7 +22,7 @@ static double now_s(void)
 static size_t read_text(const struct metric_rules *rules, struct str text)
 {
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     struct str line;
     size_t lines = 0;
     while (str_split_next(&text, '\n', &line)) {
@@ -41,7 +41,7 @@ int main(int argc, char **argv)
     char *text = malloc(TEXT_BYTES_MAX);
     size_t len = text != NULL ? fread(text, 1, TEXT_BYTES_MAX, stdin) : 0;
     struct metric_rules *rules = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (len == 0 || metric_rules_create(NULL, 0, &rules, &err) != ERR_OK) {
         return 1;
     }

@@ -18,7 +18,7 @@ import tempfile
 SWEEP = """sweep: 1
 name: stops
 command: {command}
-objective: {{metric: loss, goal: min}}
+objective: {{metric: loss, goal: min}}  # reads WINNOW_PARAMS
 space:
   lines: {{int: [{low}, {high}]}}
   phase: {{float: [0, 1]}}

@@ -11,6 +11,7 @@
 #include "analysis/analysis.h"
 #include "analysis/importance.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "core/states.h"
 
@@ -92,7 +93,7 @@ static double measure(const struct made *made, int what, int rounds)
             influence_fini(&effect);
         }
         double took = now_ms() - from;
-        best = took < best ? took : best;
+        best = MIN_OF(took, best);
     }
     return best;
 }

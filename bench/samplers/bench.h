@@ -54,7 +54,7 @@ struct bench {
     bool irrelevant;        /* spaces get parameters without any effect */
     uint64_t diverge;       /* sweeps: percent of the trials */
     bool linear;            /* sweeps: ranges lose their log scales */
-    uint64_t rules; /* sweeps: SWEEP_RULES of an earlier release; 0: the newest */
+    uint64_t plain;         /* sweeps: `auto` learns neither scales nor divergence */
     enum bench_cliff cliff;
     enum bench_guess guess;
     enum bench_earlier earlier;

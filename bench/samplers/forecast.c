@@ -35,7 +35,7 @@ static double next_loss(const struct bench *bench,
                         struct study *study,
                         uint64_t seed)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t trial = 0;
     enum err_code code = study_ask(study, &trial, &err);
     if (code == ERR_NOTFOUND) {
@@ -136,12 +136,12 @@ static void print(const char *name, const struct books *books)
 
 void bench_forecast(const struct bench *bench)
 {
-    struct books all = { 0 };
+    struct books all = {};
     printf("%-32s %6s %9s %9s %9s %9s %9s\n", bench->label, "count", "covered",
            "improved", "predicted", "noise", "bound");
     for (size_t i = 0; i < bench->problems.len; i++) {
         const struct problem *problem = &bench->problems.all[i];
-        struct books books = { 0 };
+        struct books books = {};
         if (!bench_wants(bench, problem->name)) {
             continue;
         }

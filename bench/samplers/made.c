@@ -172,7 +172,7 @@ static struct number draw_number(struct rng *rng, bool mixed, int branch)
 
 static struct choice draw_choice(struct rng *rng)
 {
-    struct choice choice = { .cost = { 0 } };
+    struct choice choice = { .cost = {} };
     size_t best = (size_t)rng_below(rng, ITEMS);
     for (size_t i = 0; i < ITEMS; i++) {
         choice.cost[i] = i == best ? 0 : 0.05 + 0.5 * rng_uniform(rng);
@@ -209,7 +209,7 @@ static void draw_turn(struct rng *rng, struct made *made, bool turned)
 
 static double shaped_value(const struct made *made, const double *off)
 {
-    double z[SHAPED_MAX] = { 0 };
+    double z[SHAPED_MAX] = {};
     for (size_t i = 0; i < made->shaped; i++) {
         for (size_t j = 0; j < made->shaped; j++) {
             z[i] += 8 * made->stretch[i] * made->turn[i][j] * off[j];
@@ -222,7 +222,7 @@ static double typical_value(struct rng *rng, const struct made *made)
 {
     double sum = 0;
     for (size_t k = 0; k < SAMPLES; k++) {
-        double off[SHAPED_MAX] = { 0 };
+        double off[SHAPED_MAX] = {};
         for (size_t i = 0; i < made->shaped; i++) {
             off[i] = rng_uniform(rng) - made->numbers[i].best;
         }
@@ -328,7 +328,7 @@ static double bent(const struct made *made, double v)
 double made_value(const struct made *made, const double *x)
 {
     const double *numbers = x + made->choices_len;
-    double off[NUMBERS_MAX] = { 0 };
+    double off[NUMBERS_MAX] = {};
     double value = 0;
     for (size_t i = 0; i < made->numbers_len; i++) {
         const struct number *n = &made->numbers[i];

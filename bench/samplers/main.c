@@ -12,6 +12,7 @@
 #include "core/spec/space.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
+#include "samplers/samplers.h"
 
 static const char usage[] =
     "usage: bench_samplers sweeps|spikes|quality|forecast|speed|serve|list [--key "
@@ -20,7 +21,7 @@ static const char usage[] =
     "           --recordings DIR  --irrelevant 0|1  --guess none|usual|bad\n"
     "           --earlier none|related|unrelated\n"
     "           --diverge PERCENT of the trials stay at the worst value\n"
-    "           --cliff none|huge|chance  --linear 0|1  --rules N of a release\n"
+    "           --cliff none|huge|chance  --linear 0|1  --plain 0|1\n"
     "  spikes   regret and steps of N trials whose curves have spikes\n"
     "  quality  best values found, as JSON {problem: {label: {best: {trials: "
     "[...]}}}}\n"
@@ -56,7 +57,7 @@ void bench_must(enum err_code code, const struct err *err)
 
 struct study *bench_study(const struct bench *bench, const char *space, uint64_t seed)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct study *study = NULL;
     char *AUTO_FREE text =
         mem_printf("space: %s\nsearch: {sampler: %s, seed: %llu%s%s}\n%s\n", space,
@@ -73,7 +74,7 @@ struct study *bench_study(const struct bench *bench, const char *space, uint64_t
 
 struct sweep_spec *bench_spec(const struct bench *bench, const struct problem *problem)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct sweep_spec *spec = NULL;
     char *AUTO_FREE text =
         mem_printf("sweep: 1\nname: bench\nobjective: {metric: loss}\nspace: %.*s%s}\n"
@@ -82,17 +83,21 @@ struct sweep_spec *bench_spec(const struct bench *bench, const struct problem *p
                    bench->irrelevant ? IRRELEVANT : "", bench->sampler,
                    bench->options[0] != '\0' ? ", " : "", bench->options,
                    bench->stop != NULL ? bench->stop : "pruner: none", bench->more);
-    uint32_t rules = (uint32_t)bench->rules;
     const struct sweep_spec_input input = {
         .text = text,
         .text_len = strlen(text),
         .source = problem->name,
-        .rules = rules > 0 ? &rules : NULL,
         .samplers = &sampler_registry_all,
         .pruners = &pruner_registry_all,
         .command_optional = true,
     };
     bench_must(sweep_spec_parse(&input, &spec, &err), &err);
+    if (bench->plain && spec->sampler == &sampler_auto) {
+        static struct sampler_ops plain;
+        plain = sampler_auto;
+        plain.suggest = auto_plain_suggest;
+        spec->sampler = &plain;
+    }
     for (size_t i = 0; bench->linear && i < spec->space->len; i++) {
         spec->space->params[i].log = false;
     }
@@ -122,7 +127,7 @@ static void take_range(const char *value, uint64_t *first_out, uint64_t *last_ou
 static int take_word(const char *value, const char *words)
 {
     struct str rest = str_from(words);
-    struct str word = { 0 };
+    struct str word = {};
     for (int i = 0; str_split_next(&rest, '|', &word); i++) {
         if (str_eq_c(word, value)) {
             return i;
@@ -161,7 +166,7 @@ static bool take_number(const char *key, const char *value, struct bench *bench)
     } counts[] = {
         { "--trials", &bench->trials }, { "--outstanding", &bench->outstanding },
         { "--dims", &bench->dims },     { "--diverge", &bench->diverge },
-        { "--rules", &bench->rules },   { "--repeat", &bench->repeat }
+        { "--plain", &bench->plain },   { "--repeat", &bench->repeat }
     };
     for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
         if (strcmp(key, counts[i].key) == 0) {
@@ -177,7 +182,7 @@ static bool take_number(const char *key, const char *value, struct bench *bench)
 
 static void take(const char *key, const char *value, struct bench *bench)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (take_text(key, value, bench) || take_number(key, value, bench)) {
         return;
     }
@@ -244,7 +249,7 @@ int main(int argc, char **argv)
         take(argv[i], argv[i + 1], &bench);
     }
     if (bench.recordings != NULL) {
-        struct err err = { 0 };
+        struct err err = {};
         bench_must(problems_add_recordings(&bench.problems, bench.recordings,
                                            bench.only, &err),
                    &err);

@@ -130,7 +130,7 @@ enum err_code problems_add_recordings(struct problems *problems,
                                       struct err *err)
 {
     struct str rest = str_from(names);
-    struct str name = { 0 };
+    struct str name = {};
     while (str_split_next(&rest, ',', &name)) {
         char *AUTO_FREE path = mem_printf("%s/%.*s.json", dir, STR_ARG(name));
         struct recording *recording = NULL;
@@ -248,7 +248,7 @@ read_space(struct problem *problem, const json_t *params, struct err *err)
 static enum err_code read_row(struct table *table, size_t row, struct str line)
 {
     double *values = &table->value[row * table->seeds];
-    struct str field = { 0 };
+    struct str field = {};
     double sum = 0;
     size_t len = 0;
     for (size_t seed = 0; seed < table->seeds; seed++) {
@@ -274,7 +274,7 @@ static enum err_code read_row(struct table *table, size_t row, struct str line)
 /* Fills value and mean with what the file says. */
 static enum err_code read_rows(struct table *table, struct str text, struct err *err)
 {
-    struct str line = { 0 };
+    struct str line = {};
     size_t row = 0;
     if (!str_split_next(&text, '\n', &line)) {
         return err_set(err, ERR_INVALID, "no header");

@@ -50,16 +50,15 @@ void problems_add_made(struct problems *problems, uint64_t first, uint64_t last)
 
 /* Adds the tables that DIR/tables.json describes; see README.md for the form.
  * Errors name the file. */
-enum err_code problems_add_tables(struct problems *problems,
-                                  const char *dir,
-                                  struct err *err) MUST_USE;
+enum err_code
+problems_add_tables(struct problems *problems, const char *dir, struct err *err);
 
 /* Adds the recordings DIR/NAME.json for the names, which are separated by commas; other
  * names are ignored. */
 enum err_code problems_add_recordings(struct problems *problems,
                                       const char *dir,
                                       const char *names,
-                                      struct err *err) MUST_USE;
+                                      struct err *err);
 
 void problems_fini(struct problems *problems);
 

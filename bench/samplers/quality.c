@@ -38,7 +38,7 @@ struct run {
 static void start(struct run *run)
 {
     const struct bench *bench = run->bench;
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t trial = 0;
     enum err_code code = study_ask(run->study, &trial, &err);
     if (code == ERR_NOTFOUND) {
@@ -70,7 +70,7 @@ static void finish(struct run *run)
     struct rng rng = rng_stream(run->seed, worker.trial, STR_LIT("noise"), RNG_TEST);
     double told = run->bench->noise ? problem_noisy(run->problem, x, rng_u64(&rng))
                                     : problem_value(run->problem, x);
-    struct err err = { 0 };
+    struct err err = {};
     bench_must(study_tell(run->study, worker.trial, told, &err), &err);
     if (told < run->best_told) {
         run->best_told = told;
@@ -136,7 +136,7 @@ static void print_problem(const struct bench *bench, const struct problem *probl
 bool bench_wants(const struct bench *bench, const char *name)
 {
     struct str rest = str_from(bench->only);
-    struct str part = { 0 };
+    struct str part = {};
     while (str_split_next(&rest, ',', &part)) {
         if (str_eq_c(part, name)) {
             return true;

@@ -12,6 +12,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
@@ -62,7 +63,7 @@ static double loss_of(const json_t *run, size_t report)
 
 static double log_of(double loss)
 {
-    return log(loss < DIVERGED ? loss : DIVERGED);
+    return log(MIN_OF(loss, DIVERGED));
 }
 
 static double *mean_logs_of(const struct family *family, size_t row)

@@ -12,7 +12,6 @@
 struct recording;
 
 /* Free *out with recording_destroy. Errors name the file. */
-MUST_USE
 enum err_code recording_read(const char *path, struct recording **out, struct err *err);
 void recording_destroy(struct recording *recording);
 

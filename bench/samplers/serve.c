@@ -116,7 +116,7 @@ print_training(const struct problem *problem, const double *x, uint64_t draw)
 static void
 answer(const struct problem *problem, const struct space *space, const char *line)
 {
-    struct err err = { 0 };
+    struct err err = {};
     json_t *AUTO_JSON request = NULL;
     bench_must(json_parse(line, strlen(line), &request, &err), &err);
     double *AUTO_FREE x = mem_alloc_array(space->len, sizeof *x);
@@ -143,7 +143,7 @@ void bench_serve(const struct bench *bench)
     char line[65536];
     const struct problem *problem =
         bench->only != NULL ? problems_find(&bench->problems, bench->only) : NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (problem == NULL) {
         bench_must(err_set(&err, ERR_USAGE, "--problems must name one problem"), &err);
         return;

@@ -17,7 +17,7 @@ uint32_t bench_suggest(struct study *study);
 
 static double cpu_us(void)
 {
-    struct timespec t = { 0 };
+    struct timespec t = {};
     if (clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t) != 0) {
         return 0;
     }
@@ -26,7 +26,7 @@ static double cpu_us(void)
 
 __attribute__((noinline)) uint32_t bench_suggest(struct study *study)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t trial = 0;
     bench_must(study_ask(study, &trial, &err), &err);
     return trial;
@@ -49,7 +49,7 @@ static void fill(const struct bench *bench, const char *space, struct study *stu
     random.options = "";
     struct study *source = bench_study(&random, space, bench->seed_first);
     for (uint64_t i = 0; i < bench->history; i++) {
-        struct err err = { 0 };
+        struct err err = {};
         uint32_t trial = bench_suggest(source);
         const double *x = study_point(source, trial);
         double value = value_at(x, study_params(source));
@@ -72,7 +72,7 @@ void bench_speed(const struct bench *bench)
     double *AUTO_FREE times = mem_alloc_array(bench->repeat, sizeof *times);
     double mean = 0;
     for (uint64_t i = 0; i < bench->repeat; i++) {
-        struct err err = { 0 };
+        struct err err = {};
         double begin = cpu_us();
         uint32_t trial = bench_suggest(study);
         times[i] = cpu_us() - begin;

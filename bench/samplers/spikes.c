@@ -40,9 +40,8 @@ static const struct sim_curve *start(void *ctx, uint32_t trial, const double *x)
     return training;
 }
 
-static void finish(void *ctx, uint32_t trial, double seconds)
+static void finish(void *ctx, uint32_t trial, double)
 {
-    UNUSED(seconds);
     struct sweep *sweep = ctx;
     if (sweep->trainings[trial].objective < sweep->best_loss) {
         sweep->best_loss = sweep->trainings[trial].objective;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/rng.h"
 #include "base/vec.h"
@@ -70,6 +71,7 @@ is_stopped(struct run *run, uint32_t trial, const struct curve *own, int64_t ste
     const struct prune_view view = { .rules = run->rules->rules,
                                      .rule = run->rules->rules,
                                      .sweep = run->problem->name,
+                                     .space = &(const struct space){},
                                      .trial = trial,
                                      .own = own,
                                      .newest = step,
@@ -90,7 +92,7 @@ is_stopped(struct run *run, uint32_t trial, const struct curve *own, int64_t ste
 /* Runs the next trial; gives the steps it took. */
 static uint64_t train(struct run *run)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t trial = 0;
     double values[BENCH_STEPS];
     bench_must(study_ask(run->study, &trial, &err), &err);
@@ -115,7 +117,7 @@ static uint64_t train(struct run *run)
     vec_push(&run->finished, curve);
     vec_push(&run->finished_trials, trial);
     vec_push(&run->finished_losses, last);
-    run->best = last < run->best ? last : run->best;
+    run->best = MIN_OF(last, run->best);
     return BENCH_STEPS;
 }
 

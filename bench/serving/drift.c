@@ -87,7 +87,7 @@ static double draw(enum shape shape, double shift, struct rng *rng)
 /* As profile.c does, without the cost of JSON. */
 static void choose_bins(double *values, size_t len, struct column *column)
 {
-    size_t counts[TEXTS_MAX] = { 0 };
+    size_t counts[TEXTS_MAX] = {};
     size_t used = 0;
     if (column->kind != DRIFT_CATEGORIES) {
         column->bins = 2 * drift_edges(values, len, column->edges) + 2;
@@ -134,7 +134,7 @@ test_column(const struct scenario *one, size_t at, struct rng *rng, bool *drifts
     enum drift_kind numeric =
         shape == NORMAL || shape == SPARSE ? DRIFT_FRACTIONS : DRIFT_INTEGERS;
     struct column column = { .kind = shape >= TEXTS_3 ? DRIFT_CATEGORIES : numeric };
-    struct drift_counts reference = { .bins = { 0 } };
+    struct drift_counts reference = { .bins = {} };
     double shift = at == 0 ? one->first_shift : one->other_shifts;
     size_t present = 0;
     for (size_t i = 0; i < one->reference_rows; i++) {
@@ -147,8 +147,8 @@ test_column(const struct scenario *one, size_t at, struct rng *rng, bool *drifts
         add(&column, values[i], &reference);
     }
     for (size_t w = 0; w < WINDOWS; w++) {
-        struct drift_counts window = { .bins = { 0 } };
-        for (size_t i = 0; i < min_u64(one->rows, SAMPLE_ROWS_MAX); i++) {
+        struct drift_counts window = { .bins = {} };
+        for (size_t i = 0; i < MIN_OF(one->rows, SAMPLE_ROWS_MAX); i++) {
             add(&column, draw(shape, shift, rng), &window);
         }
         struct drift_result result =

@@ -75,24 +75,22 @@ static void on_committed(void *ctx)
     }
 }
 
-static void on_disk(void *ctx, enum disk_state state, const struct err *err)
+static void on_disk(void *, enum disk_state state, const struct err *err)
 {
-    UNUSED(ctx);
     if (state == DISK_BLOCKED) {
         fail(err);
     }
 }
 
-static void on_failed(void *ctx, const struct err *err)
+static void on_failed(void *, const struct err *err)
 {
-    UNUSED(ctx);
     fail(err);
 }
 
 static void put(struct store *store, struct record record)
 {
     struct record *records[] = { &record };
-    struct err err = { 0 };
+    struct err err = {};
     if (store_apply(store, records, 1, &err) != ERR_OK) {
         fail(&err);
     }
@@ -151,7 +149,7 @@ static void print(struct bench *bench)
 
 static void run(struct bench *bench, const char *home, uint64_t seconds)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct store_thread_config config = { .loop = &bench->loop,
                                           .cb = { .committed = on_committed,

@@ -59,7 +59,7 @@ static const char *const kernels[] = { "linear", "rbf", "poly", "sigmoid" };
 
 static void apply(struct bench *bench, struct record *const *records, size_t len)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (store_apply(bench->store, records, len, &err) != ERR_OK
         || (store_checkpoint_due(bench->store) == STORE_DUE_NOW
             && store_checkpoint(bench->store, &err) != ERR_OK)) {
@@ -218,7 +218,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: bench_runs HOME RUNS [RUNS_A_SWEEP]\n");
         return 2;
     }
-    struct err err = { 0 };
+    struct err err = {};
     struct bench bench = { .rng = rng_stream(7, 0, STR_LIT("runs"), RNG_TEST),
                            .next_run = 1,
                            .now_ms = FIRST_MS,

@@ -140,7 +140,7 @@ static json_t *arguments(struct bench *bench, const struct question *question)
 
 static json_t *ask(struct bench *bench, const char *verb, const json_t *args)
 {
-    struct err err = { 0 };
+    struct err err = {};
     json_t *answer = NULL;
     if (store_query(bench->reader, verb, args, &answer, &err) != ERR_OK) {
         fprintf(stderr, "bench_searches: %s\n", err.msg);
@@ -187,7 +187,7 @@ static void measure(struct bench *bench, const struct question *question, size_t
 int main(int argc, char **argv)
 {
     uint64_t rounds = 100;
-    struct err err = { 0 };
+    struct err err = {};
     struct bench bench = { .rng = rng_stream(7, 1, STR_LIT("searches"), RNG_TEST) };
     if (argc < 2 || argc > 4
         || (argc >= 3 && num_parse_u64(str_from(argv[2]), &rounds) != ERR_OK)

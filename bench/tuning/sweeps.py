@@ -59,8 +59,8 @@ COMPARISONS: Dict[str, Tuple[List[str], bool, Tuple[str, ...], Tuple[str, ...]]]
     "related": (PAIRED, False, (*AUTO, "--earlier", "related"), AUTO),
     "unrelated": (PAIRED, False, (*AUTO, "--earlier", "unrelated"), AUTO),
 }
-# Against the same sampler before it learnt scales and divergence.
-COMPARISONS.update({name: (names, also_irrelevant, (*AUTO, *kind), (*AUTO, *kind, "--rules", "10"))
+# Against the same sampler without learning scales and divergence.
+COMPARISONS.update({name: (names, also_irrelevant, (*AUTO, *kind), (*AUTO, *kind, "--plain", "1"))
                     for name, names, also_irrelevant, kind in (
                         ("adapt", ALL, True, ()),
                         ("adapt-functions", FUNCTIONS, False, ()),

@@ -181,7 +181,7 @@ warn_of_protections(const struct opts *opts, const char *name, bool is_group)
     AUTO_FREE char *subject =
         mem_printf("%s%s", is_group && name[0] != '@' ? "@" : "", name);
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     if (look_open(&where, &look, &err) != ERR_OK) {
         return; /* the caller may have removed themselves */
@@ -204,9 +204,9 @@ static int run_command(const struct verb *verb, const struct opts *opts)
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *response = NULL;
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (action == NULL) {
-        subcommand_unknown(verb, opts->args[0], &err);
+        (void)subcommand_unknown(verb, opts->args[0], &err);
         return output_fail(&err);
     }
     if (sub != NULL && subcommand_check(sub, opts, &err) != ERR_OK) {

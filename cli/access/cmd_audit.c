@@ -27,7 +27,7 @@ static enum err_code
 put_time(const struct opts *opts, enum opt_id id, json_t *request, struct err *err)
 {
     const char *text = opts->values[id];
-    struct wall time = { 0 };
+    struct wall time = {};
     int64_t ago_ms = 0;
     if (text == NULL) {
         return ERR_OK;
@@ -91,7 +91,7 @@ static int cmd_audit(const struct opts *opts)
     AUTO_JSON json_t *rows = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_BYTES_MAX);
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     struct where where;
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK

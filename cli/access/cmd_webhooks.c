@@ -47,9 +47,9 @@ static int cmd_webhooks(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     const char *name = opts->args_len > 0 ? opts->args[0] : "ls";
     const struct verb *sub = subcommand_find(&cli_webhooks, name);
-    struct err err = { 0 };
+    struct err err = {};
     if (sub == NULL) {
-        subcommand_unknown(&cli_webhooks, name, &err);
+        (void)subcommand_unknown(&cli_webhooks, name, &err);
         return output_fail(&err);
     }
     enum endpoint_id id = *(const enum endpoint_id *)sub->data;

@@ -46,7 +46,7 @@ static json_t *
 query_or_null(struct look *look, const char *verb, const char *arg, const char *value)
 {
     json_t *response = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = arg != NULL ? look_ask(look, verb, arg, value, &response, &err)
                                      : look_query(look, verb, NULL, &response, &err);
     return code == ERR_OK ? response : NULL;
@@ -78,7 +78,7 @@ static void trials(struct look *look,
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     size_t i = 0;
     json_t *trial = NULL;
     json_put_str(args, "sweep", sweep);
@@ -176,7 +176,7 @@ static void metrics(struct look *look, const char *of, struct suggestions *to)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *names = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     json_put_str(args, "of", of);
     json_put_i64(args, "some", TRIALS_SAMPLED);
     if (look_query(look, "names", args, &names, &err) != ERR_OK) {
@@ -192,7 +192,7 @@ static void models(struct look *look, struct suggestions *to)
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     size_t i = 0;
     json_t *model = NULL;
     if (look_track(look, EP_MODEL_SEARCH, request, &response, &err) != ERR_OK) {
@@ -212,7 +212,7 @@ void suggest_from_home(const struct cursor *cursor, struct suggestions *to)
     const char *of = cursor->of != NULL ? cursor->of : "last";
     AUTO_LOOK struct look *look = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(&opts, &where);
     if (look_open(&where, &look, &err) != ERR_OK) {
         return;

@@ -13,7 +13,7 @@
 /* The first line that is neither empty nor a comment; empty: there is none. */
 static struct str first_line(struct str text)
 {
-    struct str line = { 0 };
+    struct str line = {};
     while (str_split_next(&text, '\n', &line)) {
         line = str_trim(line);
         if (line.len > 0 && line.ptr[0] != '#') {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* internal_rows.c – filters rows in the client, so that coordinators of earlier
- * releases get no argument that they would reject. */
+/* internal_rows.c – hides the rows of winnow's own sweeps. */
 #include "cli/io/listing.h"
 
 #include "base/json_reader.h"

@@ -210,6 +210,7 @@
     X(TAIL, "tail", 0, "N", "print only the last N lines of each log")                 \
     X(TO, "to", 0, "DIR", "download the files to this directory; - is stdout")         \
     X(INTO, "into", 0, "DIR", "add a trial's files to this project; replaces nothing") \
+    X(ONLY_MODEL, "model", 0, NULL, "only the trial's model: the save of its result")  \
     X(ARTIFACT_QUOTA, "artifact-quota", 0, "SIZE",                                     \
       "maximum total size of artifacts, such as 50GiB (default: free space)")          \
     X(NODES, "nodes", 0, "LIST",                                                       \
@@ -369,11 +370,8 @@ struct verb {
 /* Parses a command line; argv[0] is the command's name. On ERR_USAGE, the message
  * suggests the nearest spelling. Warns on stderr if a later value replaces an earlier
  * one. */
-enum err_code opt_parse(const struct verb *verb,
-                        int argc,
-                        char **argv,
-                        struct opts *out,
-                        struct err *err) MUST_USE;
+enum err_code opt_parse(
+    const struct verb *verb, int argc, char **argv, struct opts *out, struct err *err);
 
 /* Whether a list made by OPTS, or NULL, has that option. */
 bool opts_have(const uint8_t *list, enum opt_id id);
@@ -438,9 +436,8 @@ subcommand_unknown(const struct verb *verb, const char *name, struct err *err);
 
 /* ERR_USAGE if an option belongs only to other subcommands, or if the number of
  * arguments after the subcommand's name is wrong. */
-enum err_code subcommand_check(const struct verb *sub,
-                               const struct opts *opts,
-                               struct err *err) MUST_USE;
+enum err_code
+subcommand_check(const struct verb *sub, const struct opts *opts, struct err *err);
 
 /* ---- cmd: the commands of commands.def, and the options and help texts that several
  * of them share. A command's function returns the exit status: 0 done, 1 failed, 2
@@ -458,7 +455,7 @@ enum err_code try_draft(const char *text,
                         const char *limit,
                         json_t *writes,
                         json_t **report_out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 /* Prints a report to standard error. */
 void try_draft_show(const json_t *report);
 int cmd_import_mlflow(const struct opts *opts);
@@ -518,7 +515,7 @@ int cmd_feature_importance(const struct opts *opts);
 
 enum err_code table_options_from_args(const struct opts *opts,
                                       struct table_options *out,
-                                      struct err *err) MUST_USE;
+                                      struct err *err);
 
 /* ---- where_options.c: finds the home or coordinator of a command from its options:
  * --connect, then WINNOW_CONNECT, then --home, WINNOW_HOME and ./.winnow. */
@@ -528,7 +525,7 @@ void where_resolve(const struct opts *opts, struct where *out);
  * read. */
 void where_resolve_home(const struct opts *opts, struct where *out);
 /* Fails if the home is a URL, without repeating it: it may contain a password. */
-enum err_code where_refuse_url(const struct opts *opts, struct err *err) MUST_USE;
+enum err_code where_refuse_url(const struct opts *opts, struct err *err);
 
 /* Appends the options that select this home or coordinator, each after a space. */
 void where_add_options(const struct where *where, struct strbuf *out);
@@ -540,7 +537,7 @@ void where_add_options(const struct where *where, struct strbuf *out);
 enum err_code where_cache(const struct opts *opts,
                           char **dir_out,
                           uint64_t *bytes_max,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* A request that only a running coordinator can serve. `without` completes the error
  * message for the case that none is running. */
@@ -549,6 +546,6 @@ enum err_code where_ask_running(const struct opts *opts,
                                 const json_t *args,
                                 const char *without,
                                 json_t **out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 #endif

@@ -6,17 +6,18 @@
 #include "base/base.h"
 #include "base/json.h"
 
-/* ---- column_order.c: scripts select CSV columns by position, so columns that were
- * added after a release follow those that it had. */
+/* ---- last_columns.c: CSV columns follow the keys of the rows, except those that are
+ * declared to come last. */
 
-struct look;
+/* Whether a run that is no trial of a model check has this column. */
+typedef bool users_column_fn(void *ctx, const char *name);
 
-/* The rows in the order in which their keys become columns; a new array. */
-json_t *column_order_rank_rows(const json_t *rows) MUST_USE;
-/* Reorders the names of the columns of these rows. */
-void column_order_fix(char **names, size_t len, const json_t *rows);
-/* The same for an export, whose runs have not been read yet. */
-void column_order_fix_export(char **names, size_t len, struct look *look);
+/* Reorders the names. `row` is the first one, or NULL for an export. */
+void last_columns_move(
+    char **names, size_t len, const json_t *row, users_column_fn *is_users, void *ctx);
+
+/* Marks the trials of model checks. */
+#define CHECK_PARAM "params.sha256"
 
 /* ---- internal_rows.c: hides the sweeps of serve, score and check, and their runs. */
 

@@ -107,7 +107,7 @@ static void remember(const struct opts *opts, struct look *look, const json_t *s
     const char *metric = json_text(subject, "metric");
     const char *goal = opts->values[OPT_GOAL];
     AUTO_JSON json_t *before = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     struct where where;
     enum err_code code =
         look_ask(look, "subject", "sweep", json_text(subject, "id"), &before, &err);

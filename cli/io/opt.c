@@ -10,7 +10,6 @@
 #include "base/assert.h"
 #include "base/num.h"
 #include "base/str.h"
-#include "cli/io/abbreviations.h"
 #include "cli/term/term.h"
 #include "core/spec/table_options.h"
 
@@ -218,40 +217,6 @@ static void warn_of_replaced(const struct opts *opts, const bool replaced[OPT_NR
     }
 }
 
-/* The number of words that getopt has just read, if they may start with an abbreviation
- * from an earlier release; otherwise 0. `--keep` became an option of its own, so only
- * its value tells it from `--keep-going`. */
-static int words_to_reread(int code, char **argv)
-{
-    if (code == OPT_CODE_BASE + OPT_KEEP && optarg == argv[optind - 1]) {
-        return strcmp(optarg, "rows") == 0 || strcmp(optarg, "profile") == 0 ? 0 : 2;
-    }
-    return code == ':' || (code == '?' && optopt == 0) ? 1 : 0;
-}
-
-/* The only caller of getopt, before any thread exists. */
-/* NOLINTBEGIN(concurrency-mt-unsafe) */
-static int next_option(const struct verb *verb,
-                       int argc,
-                       char **argv,
-                       const char *letters,
-                       const struct option *longs)
-{
-    int code = getopt_long(argc, argv, letters, longs, NULL);
-    int words = words_to_reread(code, argv);
-    const char *name =
-        words > 0 ? abbreviation_expand(verb->name, argv[optind - words]) : NULL;
-    for (; name != NULL && longs->name != NULL; longs++) {
-        if (strcmp(longs->name, name + 2) == 0) {
-            const struct option only[] = { *longs, { .name = NULL } };
-            optind -= words;
-            return getopt_long(argc, argv, letters, only, NULL);
-        }
-    }
-    return code;
-}
-/* NOLINTEND(concurrency-mt-unsafe) */
-
 /* A value in brackets is optional. It follows "=", except the known words of --average.
  */
 static const char *option_value(size_t id, int argc, char **argv)
@@ -276,7 +241,8 @@ enum err_code opt_parse(
     optind = 0; /* unlike 1, this also resets the state of an earlier parse */
     opterr = 0;
     for (;;) {
-        int code = next_option(verb, argc, argv, letters, longs);
+        /* NOLINTNEXTLINE(concurrency-mt-unsafe): no thread exists yet */
+        int code = getopt_long(argc, argv, letters, longs, nullptr);
         if (code == -1) {
             break;
         }

@@ -13,12 +13,10 @@ struct opts;
 /* ---- http_token.c: reads --http-token-file, --http-prefix and a proxy's options. */
 
 /* *out is owned, and stays NULL if the option is not given. */
-enum err_code
-http_token_read(const struct opts *opts, char **out, struct err *err) MUST_USE;
+enum err_code http_token_read(const struct opts *opts, char **out, struct err *err);
 
 /* "/lab" of "lab", "/lab" or "/lab/". *out is owned, and stays NULL without one. */
-enum err_code
-http_prefix_read(const struct opts *opts, char **out, struct err *err) MUST_USE;
+enum err_code http_prefix_read(const struct opts *opts, char **out, struct err *err);
 
 struct http_proxy;
 
@@ -27,7 +25,7 @@ struct http_proxy;
 enum err_code http_proxy_read(const struct opts *opts,
                               struct http_proxy *out,
                               char **secret_out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* ---- objective.c: --metric and --goal of the commands that analyse a sweep, a parent
  * run or an experiment. */
@@ -60,9 +58,8 @@ bool objective_is_of_logged_runs(const json_t *subject);
 /* ---- tls_options.c: reads --http-cert and --http-key. */
 
 /* Borrows from `opts`. ERR_USAGE: only one of the two is given. */
-enum err_code tls_options_read(const struct opts *opts,
-                               struct http_tls_config *out,
-                               struct err *err) MUST_USE;
+enum err_code
+tls_options_read(const struct opts *opts, struct http_tls_config *out, struct err *err);
 
 /* "https" or "http". */
 const char *tls_options_scheme(const struct opts *opts);
@@ -78,7 +75,7 @@ struct table_request {
 enum err_code table_request_read(const struct opts *opts,
                                  const char *ref,
                                  struct table_request *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 void table_request_fini(struct table_request *request);
 #define AUTO_TABLE_REQUEST CLEANUP(table_request_fini)
 

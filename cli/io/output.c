@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json_reader.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "base/printable.h"
 #include "base/str.h"
@@ -17,9 +19,6 @@
 #include "cli/io/listing.h"
 #include "cli/term/term.h"
 #include "core/table/table.h"
-
-/* Maximum size of one cell. */
-#define CELL_BYTES_MAX ((size_t)256 * 1024)
 
 /* Only JSON has this field, so that the other formats keep their columns. */
 #define JSON_ONLY_KEY "cause_kind"
@@ -39,7 +38,7 @@ static void grid_fini(struct grid *grid)
 /* One column for each key that any row has in its member `head`. */
 static void grid_add_members(struct grid *grid, const json_t *rows, const char *head)
 {
-    struct map_str seen = { 0 };
+    struct map_str seen = {};
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const char *key = NULL;
         json_t *value = NULL;
@@ -81,11 +80,39 @@ static bool is_json_only(const json_t *row, const char *key)
                && json_object_get(row, "run_id") != NULL);
 }
 
+/* Monitoring runs lack keys that trials have, so they must not decide the order. */
+static json_t *with_monitoring_last(const json_t *rows)
+{
+    json_t *ranked = json_array();
+    AUTO_JSON json_t *last = json_array();
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        bool is_monitoring =
+            json_flag(row, "internal") && strcmp(json_text(row, "kind"), "run") == 0;
+        json_push(is_monitoring ? last : ranked, json_incref(row));
+    }
+    IGNORE_ERR(json_array_extend(ranked, last), "fails only without memory");
+    return ranked;
+}
+
+static bool is_users_column(void *ctx, const char *name)
+{
+    const json_t *rows = ctx;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (output_value_at(row, name) != nullptr
+            && output_value_at(row, CHECK_PARAM) == nullptr) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* All members of all rows; objects one level deep become "head.key". */
 static void grid_from_rows(struct grid *grid, const json_t *all)
 {
-    AUTO_JSON json_t *rows = column_order_rank_rows(all);
-    struct map_str seen = { 0 };
+    AUTO_JSON json_t *rows = with_monitoring_last(all);
+    struct map_str seen = {};
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const char *key = NULL;
         json_t *value = NULL;
@@ -106,22 +133,8 @@ static void grid_from_rows(struct grid *grid, const json_t *all)
         }
     }
     map_str_fini(&seen);
-    column_order_fix(grid->paths.ptr, grid->paths.len, rows);
-}
-
-static void add_csv_value(const json_t *value, char sep, struct strbuf *out)
-{
-    if (value == NULL || json_is_null(value)) {
-        return;
-    }
-    if (json_is_string(value)) {
-        csv_cell_add_marked(str_from(json_string_value(value)), sep, out);
-        return;
-    }
-    struct strbuf text = STRBUF_INIT(CELL_BYTES_MAX);
-    json_emit(value, &text, false);
-    csv_cell_add_marked(strbuf_str(&text), sep, out);
-    strbuf_fini(&text);
+    last_columns_move(grid->paths.ptr, grid->paths.len, json_array_get(rows, 0),
+                      is_users_column, rows);
 }
 
 static void print_csv_titles(const struct grid *grid, char sep, struct strbuf *out)
@@ -140,7 +153,7 @@ print_csv(const struct grid *grid, const json_t *rows, char sep, struct strbuf *
         const json_t *row = json_array_get(rows, r);
         for (size_t c = 0; c < grid->paths.len; c++) {
             strbuf_adds(out, c > 0 ? (char[]){ sep, '\0' } : "");
-            add_csv_value(output_value_at(row, grid->paths.ptr[c]), sep, out);
+            csv_cell_add_json(output_value_at(row, grid->paths.ptr[c]), sep, out);
         }
         strbuf_addc(out, '\n');
     }
@@ -168,7 +181,7 @@ void output_csv_line(const json_t *row,
         if (row == NULL) {
             csv_cell_add_marked(str_from(paths[i]), ',', out);
         } else {
-            add_csv_value(output_value_at(row, paths[i]), ',', out);
+            csv_cell_add_json(output_value_at(row, paths[i]), ',', out);
         }
     }
     strbuf_addc(out, '\n');
@@ -211,7 +224,7 @@ void output_rows(const json_t *rows,
         table_add(&table, rows, out);
         return;
     }
-    struct grid grid = { .paths = { 0 } };
+    struct grid grid = { .paths = {} };
     char sep = format == OUTPUT_CSV ? ',' : '\t';
     if (json_array_size(rows) == 0) {
         grid_from_columns(&grid, columns, columns_len);
@@ -284,7 +297,7 @@ enum err_code output_pages(const struct output_pages *pages,
                                       .columns_len = pages->columns_len,
                                       .width = output_width(),
                                       .overflow = TABLE_CUT_LINES };
-    struct grid grid = { .paths = { 0 } };
+    struct grid grid = { .paths = {} };
     enum err_code code = ERR_OK;
     size_t len = 1;
     if (format == OUTPUT_TABLE) {
@@ -388,11 +401,11 @@ static size_t member_width(json_t *object)
                 output_is_for_tables(inner)
                     ? display_width(str_from(key)) + 1 + display_width(str_from(inner))
                     : 0;
-            len = both > len ? both : len;
+            len = MAX_OF(both, len);
         }
-        width = len > width ? len : width;
+        width = MAX_OF(len, width);
     }
-    return width > TABLE_CELL_WIDTH_MAX ? TABLE_CELL_WIDTH_MAX : width;
+    return MIN_OF(TABLE_CELL_WIDTH_MAX, width);
 }
 
 static void

@@ -24,15 +24,14 @@ struct output_column {
 };
 
 /* Reads --output. ERR_USAGE with the nearest name. */
-enum err_code output_format_get(const struct opts *opts,
-                                enum output_format *out,
-                                struct err *err) MUST_USE;
+enum err_code
+output_format_get(const struct opts *opts, enum output_format *out, struct err *err);
 /* The same for a command that also takes `svg`, for which the format is OUTPUT_TABLE.
  */
 enum err_code output_format_or_svg(const struct opts *opts,
                                    enum output_format *format_out,
                                    bool *svg_out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* Rows that are never all in memory: `next` gives those from a number on, and at the
  * end none. For a table it is asked twice for each. */
@@ -46,7 +45,7 @@ struct output_pages {
 enum err_code output_pages(const struct output_pages *pages,
                            enum output_format format,
                            int *status_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* Appends these members of the rows as CSV or TSV. */
 void output_columns(const json_t *rows,

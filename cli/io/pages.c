@@ -8,6 +8,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "cli/io/io.h"
 #include "cli/io/listing.h"
 #include "cli/io/output.h"
@@ -63,7 +64,7 @@ static enum err_code read_page(struct pages *pages, json_t **rows_out, struct er
     uint64_t page = pages->for_people && !pages->begun ? PAGE_ROWS_FIRST : PAGE_ROWS;
     bool skips = pages->shared != NULL && pages->read < pages->shared->start;
     uint64_t wanted = skips ? pages->shared->start - pages->read : pages->left;
-    uint64_t rows = wanted < page ? wanted : page;
+    uint64_t rows = MIN_OF(wanted, page);
     pages->begun = true;
     json_put_i64(pages->args, "max_results", (int64_t)rows);
     json_put_optional(pages->args, "page_token", pages->token);
@@ -88,7 +89,7 @@ static enum err_code read_page(struct pages *pages, json_t **rows_out, struct er
     mem_free(pages->token);
     pages->token = mem_strdup(token);
     pages->over = token == NULL;
-    pages->left -= len < pages->left ? len : pages->left;
+    pages->left -= MIN_OF(len, pages->left);
     *rows_out = found != NULL ? json_incref(found) : json_array();
     return ERR_OK;
 }

@@ -40,20 +40,18 @@ struct pages {
 enum err_code pages_init(struct pages *pages,
                          const struct opts *opts,
                          const char *also,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* Zeroed ones are fine. */
 void pages_fini(struct pages *pages);
 #define AUTO_PAGES CLEANUP(pages_fini)
 
 /* The next rows, an array; empty at the end. */
-enum err_code
-pages_next(struct pages *pages, json_t **rows_out, struct err *err) MUST_USE;
+enum err_code pages_next(struct pages *pages, json_t **rows_out, struct err *err);
 /* Whether rows may follow those that were given. Says on stderr how to go on when they
  * do not, but -n left some over. */
 bool pages_more(const struct pages *pages);
 /* All rows that are wanted. Says on stderr how to go on, if -n left some over. */
-enum err_code
-pages_all(struct pages *pages, json_t **rows_out, struct err *err) MUST_USE;
+enum err_code pages_all(struct pages *pages, json_t **rows_out, struct err *err);
 
 /* The beginning of an order. */
 #define RUNNING_FIRST "running desc"

@@ -10,6 +10,6 @@
 
 /* Adds the options to pages->args. Needs pages->look, to resolve names. */
 enum err_code
-run_scope_apply(struct pages *pages, const struct opts *opts, struct err *err) MUST_USE;
+run_scope_apply(struct pages *pages, const struct opts *opts, struct err *err);
 
 #endif

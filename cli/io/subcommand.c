@@ -2,6 +2,7 @@
 /* subcommand.c – finds a subcommand by its name, and checks a command line for it. */
 #include "cli/io/io.h"
 
+#include "base/minmax.h"
 #include "base/str.h"
 
 const char *subcommand_name(const struct verb *sub)
@@ -32,7 +33,7 @@ const char *subcommand_nearest(const struct verb *verb, const char *name)
         for (struct str one; str_split_next(&rest, ' ', &one);) {
             size_t here = one.len > 0 ? str_distance(str_from(name), one) : distance;
             found = here < distance ? subcommand_name(sub) : found;
-            distance = here < distance ? here : distance;
+            distance = MIN_OF(here, distance);
         }
     }
     return found;

@@ -9,7 +9,7 @@ enum err_code table_options_from_args(const struct opts *opts,
                                       struct err *err)
 {
     enum err_code code = ERR_OK;
-    *out = (struct table_options){ 0 };
+    *out = (struct table_options){};
     if (opt_given(opts, OPT_DELIMITER)) {
         code = table_options_set_delimiter(out, opts->values[OPT_DELIMITER], err);
     }

@@ -18,7 +18,7 @@ struct trial_args {
 enum err_code trial_args_read(const struct opts *opts,
                               const struct where *where,
                               struct trial_args *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 void trial_args_fini(struct trial_args *args);
 #define AUTO_TRIAL_ARGS CLEANUP(trial_args_fini)
 

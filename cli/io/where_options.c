@@ -50,7 +50,9 @@ static void resolve_shared(struct where *out)
 {
     static struct access shared; /* found once; borrowed like the command line */
     AUTO_FREE char *db = fsx_path_join(out->home, "store.db");
-    if (!fsx_exists(db) && (shared.endpoint != NULL || access_find(&shared))) {
+    AUTO_FREE char *old = default_home_old(out->home);
+    if (!fsx_exists(db) && old == nullptr
+        && (shared.endpoint != NULL || access_find(&shared))) {
         out->connect = shared.endpoint;
         out->key = shared.key_path;
     }

@@ -49,7 +49,7 @@ static enum err_code write_pages(const char *dir, struct err *err)
 
 static int cmd_manual(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     return write_pages(opts->args[0], &err) == ERR_OK ? 0 : output_fail(&err);
 }
 

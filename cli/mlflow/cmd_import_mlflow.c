@@ -9,7 +9,7 @@
 
 int cmd_import_mlflow(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct where where;
     enum output_format format = OUTPUT_TABLE;
     AUTO_JSON json_t *summary = NULL;

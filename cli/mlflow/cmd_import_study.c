@@ -54,7 +54,7 @@ static void print_summary(const json_t *summary,
 
 int cmd_import_study(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct where where;
     enum output_format format = OUTPUT_TABLE;
     AUTO_JSON json_t *summary = NULL;

@@ -20,7 +20,7 @@
  * mistyped path leaves nothing behind. */
 static enum err_code create_home(const struct models *models, struct err *err)
 {
-    AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
+    AUTO_MODEL_FILES struct model_files files = { .all = {} };
     const struct where *where = &models->where;
     const char *from = models->args[1];
     const char *path = model_path(from) != NULL ? model_path(from) : from;
@@ -223,18 +223,16 @@ static enum err_code rm(struct models *models, struct err *err)
 /* ---- check ---- */
 
 /* A check runs trials, and opens the home itself. */
-static enum err_code check(struct models *models, struct err *err)
+static enum err_code check(struct models *models, struct err *)
 {
-    UNUSED(err);
     look_close(models->look);
     models->look = NULL;
     models->status = cmd_check(models->opts);
     return ERR_OK;
 }
 
-static enum err_code importance(struct models *models, struct err *err)
+static enum err_code importance(struct models *models, struct err *)
 {
-    UNUSED(err);
     look_close(mem_take(&models->look));
     models->status = cmd_feature_importance(models->opts);
     return ERR_OK;
@@ -287,7 +285,7 @@ static int cmd_models(const struct opts *opts)
                              .args = opts->args + 1,
                              .args_len = opts->args_len > 0 ? opts->args_len - 1 : 0,
                              .out = STRBUF_INIT(ANSWER_BYTES_MAX) };
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &models.where);
     enum err_code code = run_subcommand(&models, &err);
     int status = code == ERR_OK ? output_flush_as(&models.out, models.format)

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
 
@@ -104,7 +105,7 @@ void lineage_add_tree(const json_t *subject, bool upstream, struct strbuf *out)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         int depth = (int)json_int(row, "depth");
-        strbuf_addf(out, "%*s", 2 * (depth < INDENT_MAX ? depth : INDENT_MAX), "");
+        strbuf_addf(out, "%*s", 2 * (MIN_OF(depth, INDENT_MAX)), "");
         if (depth > INDENT_MAX) {
             strbuf_addf(out, "[%d] ", depth);
         }

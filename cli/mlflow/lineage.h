@@ -11,7 +11,7 @@
 enum err_code lineage_of_version(struct look *look,
                                  const struct model_ref *ref,
                                  json_t **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* Appends one line that describes a node. */
 void lineage_add_node(const json_t *node, struct strbuf *out);

@@ -33,39 +33,37 @@ struct models {
 
 /* ---- models_look.c ---- */
 
-enum err_code models_list(struct models *models, struct err *err) MUST_USE;
-enum err_code models_show(struct models *models, struct err *err) MUST_USE;
-enum err_code models_versions(struct models *models, struct err *err) MUST_USE;
-enum err_code models_log(struct models *models, struct err *err) MUST_USE;
+enum err_code models_list(struct models *models, struct err *err);
+enum err_code models_show(struct models *models, struct err *err);
+enum err_code models_versions(struct models *models, struct err *err);
+enum err_code models_log(struct models *models, struct err *err);
 /* Sends one change, and discards the response. */
 enum err_code models_change(struct models *models,
                             enum endpoint_id id,
                             json_t *request,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* Reports a change to a model or version: "digits/3 WHAT" for a table, and its complete
  * new state in other formats. */
 enum err_code models_tell(struct models *models,
                           const struct model_ref *ref,
                           const char *what,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Prints the result of `winnow models check` for the version, if there is one. */
-enum err_code models_tell_check(struct models *models,
-                                const struct model_ref *ref,
-                                struct err *err) MUST_USE;
+enum err_code
+models_tell_check(struct models *models, const struct model_ref *ref, struct err *err);
 
 /* Tables have no lists: joins the strings of an array. */
 void models_join(json_t *row, const char *name);
 
 /* ---- models_approvals.c ---- */
 
-enum err_code models_protect(struct models *models, struct err *err) MUST_USE;
-enum err_code models_unprotect(struct models *models, struct err *err) MUST_USE;
-enum err_code models_protections(struct models *models, struct err *err) MUST_USE;
-enum err_code models_requests(struct models *models, struct err *err) MUST_USE;
+enum err_code models_protect(struct models *models, struct err *err);
+enum err_code models_unprotect(struct models *models, struct err *err);
+enum err_code models_protections(struct models *models, struct err *err);
+enum err_code models_requests(struct models *models, struct err *err);
 /* Sends VERSION NAME to the endpoint for a stage, or to one for requests. */
-enum err_code
-models_move(struct models *models, enum endpoint_id id, struct err *err) MUST_USE;
+enum err_code models_move(struct models *models, enum endpoint_id id, struct err *err);
 /* `list` has registered models in MLflow's format. */
 void models_print_protections(struct models *models, const json_t *list);
 /* `rows` are of request_shape. `of_version`: leaves out the model and the version. */
@@ -73,6 +71,6 @@ void models_print_requests(struct models *models, json_t *rows, bool of_version)
 
 /* ---- cli/serve/cmd_drift.c ---- */
 
-enum err_code models_drift(struct models *models, struct err *err) MUST_USE;
+enum err_code models_drift(struct models *models, struct err *err);
 
 #endif

@@ -165,10 +165,8 @@ static void add_cells(json_t *row)
         digest != NULL ? mem_printf("pinned %.12s", digest) : mem_strdup("NOT PINNED");
     json_put_str(row, "files", files);
     AUTO_STRBUF struct strbuf verdict = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    /* Older coordinators send only the newest. */
-    const json_t *check =
-        checks != NULL ? json_array_get(checks, 0) : json_object_get(row, "check");
-    for (size_t i = 0; check != NULL; check = json_array_get(checks, ++i)) {
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        const json_t *check = json_array_get(checks, i);
         strbuf_addf(&verdict, "%s%sby %s on %s, %s", i > 0 ? " | " : "",
                     json_flag(check, "other_files") ? "OF OTHER FILES, " : "",
                     text_or(json_str(check, "user_id"), "a client"),

@@ -242,7 +242,7 @@ show_version(struct models *models, const struct model_ref *ref, struct err *err
     }
     AUTO_JSON json_t *lineage = NULL;
     IGNORE_ERR(lineage_of_version(models->look, ref, &lineage, NULL),
-               "older coordinators lack this query");
+               "it is only an addition");
     const json_t *subject = json_array_get(json_object_get(lineage, "subjects"), 0);
     if (models->format == OUTPUT_JSON) {
         json_copy_member(subject, "upstream", row, "upstream");

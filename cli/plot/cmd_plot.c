@@ -5,6 +5,7 @@
 #include <stdarg.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/environ.h"
 #include "cli/plot/internal.h"
 #include "cli/plot/kinds.h"
@@ -95,7 +96,7 @@ static size_t find_width(void)
 {
     size_t width = output_width();
     width = width == 0 ? WIDTH_DEFAULT : width;
-    return width < WIDTH_MIN ? WIDTH_MIN : width > WIDTH_MAX ? WIDTH_MAX : width;
+    return width < WIDTH_MIN ? WIDTH_MIN : MIN_OF(WIDTH_MAX, width);
 }
 
 const char *plot_sweep(const struct plot *plot, size_t i)
@@ -114,8 +115,7 @@ void plot_caption(const struct plot *plot, enum ink ink, const char *fmt, ...)
     va_end(args);
     output_clean(strbuf_cstr(&text), &clean);
     size_t cells = display_width(strbuf_str(&clean));
-    display_pad(strbuf_str(&clean), cells > plot->width ? plot->width : cells,
-                DISPLAY_ASCII, &line);
+    display_pad(strbuf_str(&clean), MIN_OF(plot->width, cells), DISPLAY_ASCII, &line);
     ink_put(plot->style, ink, strbuf_cstr(&line), plot->out);
     strbuf_addc(plot->out, '\n');
 }
@@ -238,7 +238,7 @@ static int cmd_plot(const struct opts *opts)
     const struct kind *kind = NULL;
     enum output_format format = OUTPUT_TABLE;
     bool svg = false;
-    struct err err = { 0 };
+    struct err err = {};
     struct where where;
     where_resolve(opts, &where);
     if (find_kind(opts->args[0], &kind, &err) != ERR_OK

@@ -39,16 +39,16 @@ struct plot {
 
 /* Each adds rows and the picture. */
 typedef enum err_code (*plot_fn)(struct plot *plot, struct err *err);
-enum err_code plot_history(struct plot *plot, struct err *err) MUST_USE;
-enum err_code plot_importance(struct plot *plot, struct err *err) MUST_USE;
-enum err_code plot_slice(struct plot *plot, struct err *err) MUST_USE;
-enum err_code plot_contour(struct plot *plot, struct err *err) MUST_USE;
-enum err_code plot_front(struct plot *plot, struct err *err) MUST_USE;
-enum err_code plot_curves(struct plot *plot, struct err *err) MUST_USE;
-enum err_code plot_mean_curves(struct plot *plot, struct err *err) MUST_USE;
-enum err_code plot_mean_slice(struct plot *plot, struct err *err) MUST_USE;
-enum err_code plot_rungs(struct plot *plot, struct err *err) MUST_USE;
-enum err_code plot_timeline(struct plot *plot, struct err *err) MUST_USE;
+enum err_code plot_history(struct plot *plot, struct err *err);
+enum err_code plot_importance(struct plot *plot, struct err *err);
+enum err_code plot_slice(struct plot *plot, struct err *err);
+enum err_code plot_contour(struct plot *plot, struct err *err);
+enum err_code plot_front(struct plot *plot, struct err *err);
+enum err_code plot_curves(struct plot *plot, struct err *err);
+enum err_code plot_mean_curves(struct plot *plot, struct err *err);
+enum err_code plot_mean_slice(struct plot *plot, struct err *err);
+enum err_code plot_rungs(struct plot *plot, struct err *err);
+enum err_code plot_timeline(struct plot *plot, struct err *err);
 
 /* The argument that names a sweep, or `last`. */
 const char *plot_sweep(const struct plot *plot, size_t i);
@@ -56,7 +56,7 @@ const char *plot_sweep(const struct plot *plot, size_t i);
 enum err_code subject_find(const struct plot *plot,
                            const char *ref,
                            struct plot_subject *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* Prints on stderr what was guessed or left out, and remembers --metric and --goal. */
 void subject_announce(const struct plot *plot,
                       const struct plot_subject *subject,
@@ -67,23 +67,23 @@ void subject_report_choice(const json_t *response);
 /* For plots without a metric: ERR_USAGE if a sweep is given --metric or --goal. */
 enum err_code subject_refuse_metric(const struct plot *plot,
                                     const struct plot_subject *subject,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 /* Runs a query about the subject, with --metric and --goal added to `args`. */
 enum err_code subject_query(const struct plot *plot,
                             const struct plot_subject *subject,
                             const char *query,
                             json_t *args,
                             json_t **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 enum err_code trials_fetch(const struct plot *plot,
                            bool points,
                            struct plot_trials *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* Which of the arguments are parameters: all, unless the first names a sweep. */
 enum err_code params_fetch(const struct plot *plot,
                            struct plot_trials *trials,
                            size_t *first_param_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* The characters for the marks of trials_mark. */
 extern const struct chart_glyph trial_glyphs[MARKER_NR];
@@ -116,6 +116,6 @@ void plot_legend(const struct plot *plot,
 enum err_code metric_front(const struct plot *plot,
                            const struct plot_subject *subject,
                            json_t **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 #endif

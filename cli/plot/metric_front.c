@@ -107,7 +107,7 @@ static json_t *empty_results(const struct plot_trials *both[2])
 
 static json_t *rank_trials(const struct plot_trials *both[2])
 {
-    AUTO_VEC matches all = { 0 };
+    AUTO_VEC matches all = {};
     match_trials(both, &all);
     AUTO_FREE double *losses = mem_alloc_array(2 * all.len, sizeof *losses);
     AUTO_FREE uint32_t *ranks = mem_alloc_array(all.len, sizeof *ranks);

@@ -36,7 +36,7 @@ struct bar_chart {
 static struct bar_chart
 bar_chart_new(struct figure *figure, size_t rows, struct figure_axis x, double whole)
 {
-    rows = (size_t)min_u64(rows, FIGURE_ROWS_MAX);
+    rows = (size_t)MIN_OF(rows, FIGURE_ROWS_MAX);
     const char **names = figure_items(figure, rows);
     struct figure_panel *panel = figure_add_panel(
         figure, x, (struct figure_axis){ .scale = scale_items(names, rows) });
@@ -81,9 +81,9 @@ static size_t names_width(const json_t *rows, const char *member)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         size_t cells =
             display_width(str_from(json_text(json_array_get(rows, i), member)));
-        width = cells > width ? cells : width;
+        width = MAX_OF(cells, width);
     }
-    return width > NAME_CELLS_MAX ? NAME_CELLS_MAX : width;
+    return MIN_OF(NAME_CELLS_MAX, width);
 }
 
 static void
@@ -146,8 +146,8 @@ static void draw_shares(const struct plot *plot, const json_t *result)
     size_t width = names_width(rows, "parameter");
     double most = 10;
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        most = max_f64(most, percent_of(json_array_get(rows, i), "importance"));
-        most = max_f64(most, percent_of(json_array_get(rows, i), "high"));
+        most = MAX_OF(most, percent_of(json_array_get(rows, i), "importance"));
+        most = MAX_OF(most, percent_of(json_array_get(rows, i), "high"));
     }
     struct figure_axis x = { scale_numbers(0, most, false),
                              figure_text(plot->figure, "importance for %s (%%)",
@@ -263,7 +263,7 @@ static void draw_rungs(const struct plot *plot, const char *name, const json_t *
     bool brackets = false;
     for (size_t i = 0; i < len; i++) {
         const json_t *rung = json_array_get(rungs, i);
-        most = max_f64(most, json_num(rung, "reached"));
+        most = MAX_OF(most, json_num(rung, "reached"));
         brackets = brackets || json_int(rung, "bracket") > 0;
         json_push(plot->rows, json_deep_copy(rung));
     }

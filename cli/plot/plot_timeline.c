@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 
 /* More are drawn agent by agent. */
 #define ATTEMPTS_DRAWN 30
@@ -50,7 +51,7 @@ static void draw_agent(const struct plot *plot, const json_t *agent, struct span
     const json_t *ended = json_object_get(agent, "ended");
     double most = 0;
     for (size_t i = 0; i < json_array_size(busy); i++) {
-        most = number_at(busy, i) > most ? number_at(busy, i) : most;
+        most = MAX_OF(number_at(busy, i), most);
     }
     AUTO_STRBUF struct strbuf clean = STRBUF_INIT(4096);
     output_clean(json_text(agent, "agent"), &clean);

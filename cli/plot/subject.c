@@ -6,8 +6,7 @@
 
 static bool is_sweep(const json_t *found)
 {
-    /* An older coordinator has only sweeps, and its summary has no kind. */
-    return strcmp(text_or(json_str(found, "kind"), "sweep"), "sweep") == 0;
+    return strcmp(json_text(found, "kind"), "sweep") == 0;
 }
 
 enum err_code subject_find(const struct plot *plot,

@@ -34,10 +34,6 @@ enum err_code trials_fetch(const struct plot *plot,
     }
     enum err_code code =
         subject_query(plot, &out->subject, "columns", args, &out->json, err);
-    if (code == ERR_USAGE && points) { /* an older coordinator has no forecasts */
-        IGNORE_ERR(json_object_del(args, "forecast"), "it is there");
-        code = subject_query(plot, &out->subject, "columns", args, &out->json, err);
-    }
     if (code == ERR_OK) {
         trials_read(out);
     }

@@ -104,7 +104,7 @@ static int list_pools(const struct opts *opts)
     AUTO_JSON json_t *pools = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (output_format_get(opts, &format, &err) != ERR_OK
         || request(opts, "pools", NULL, &pools, &err) != ERR_OK) {
         return output_fail(&err);
@@ -123,7 +123,7 @@ static int list_pools(const struct opts *opts)
 /* Has the pool program print what it would submit for a first job with one CPU. */
 static int dry_run(const char *text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_POOL_SPEC struct pool_spec *spec = NULL;
     AUTO_FREE char *programs = pool_programs();
     AUTO_FREE char *exe = NULL;
@@ -147,7 +147,7 @@ static int dry_run(const char *text)
         /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
         setenv(call->env.ptr[i], equals + 1, 1);
     }
-    AUTO_VEC VEC(char *) args = { 0 };
+    AUTO_VEC VEC(char *) args = {};
     vec_push(&args, program);
     for (size_t i = 0; i < call->words.len; i++) {
         vec_push(&args, call->words.ptr[i]);
@@ -160,7 +160,7 @@ static int dry_run(const char *text)
 
 static int add(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *text = NULL;
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
@@ -193,7 +193,7 @@ static int add(const struct opts *opts)
 
 static int change(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
     if (opts->args_len != 2) {
@@ -215,13 +215,13 @@ static int change(const struct opts *opts)
 /* Options of other subcommands are not rejected; option_rules.c warns of them. */
 static int cmd_pool(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (opts->args_len == 0) {
         return list_pools(opts);
     }
     const struct verb *sub = subcommand_find(&cli_pool, opts->args[0]);
     if (sub == NULL) {
-        subcommand_unknown(&cli_pool, opts->args[0], &err);
+        (void)subcommand_unknown(&cli_pool, opts->args[0], &err);
         return output_fail(&err);
     }
     return sub->fn(opts);

@@ -31,7 +31,7 @@ static enum err_code run_step(const struct opts *opts, struct err *err)
 
 static int cmd_tunnel(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     IGNORE_ERR(signal(SIGPIPE, SIG_IGN) == SIG_ERR, "cannot fail");
     enum err_code code = run_step(opts, &err);
     return code == ERR_OK       ? 0

@@ -63,7 +63,7 @@ static void warn_of_overlap(const struct opts *opts, const char *key)
 
 static enum err_code put_args(json_t *pool, const char *text, struct err *err)
 {
-    CLEANUP(split_words_fini) struct split_words words = { .list = { 0 } };
+    CLEANUP(split_words_fini) struct split_words words = { .list = {} };
     size_t at = 0;
     if (text[0] == '[') {
         return err_set(

@@ -22,17 +22,17 @@ enum err_code pool_text(const struct opts *opts,
                         const char *const *words,
                         size_t words_len,
                         char **out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* A result of pool_text, with the values of the POOL_KEY_OPTIONS that are given. */
 enum err_code pool_text_change(const struct opts *opts,
                                const char *text,
                                char **out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* pool_spec_shares_files for a result of pool_text; true for NULL. */
 bool pool_text_shares_files(const char *text);
 /* Fails if the pool runs steps, and has no Slurm job to run them in. */
-enum err_code pool_text_check_allocation(const char *text, struct err *err) MUST_USE;
+enum err_code pool_text_check_allocation(const char *text, struct err *err);
 
 #endif

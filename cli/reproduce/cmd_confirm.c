@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "cli/io/io.h"
 #include "cli/io/output.h"
 #include "cli/offer.h"
@@ -393,12 +394,7 @@ static enum err_code queue_repeats(const struct where *where,
                                    struct err *err)
 {
     steer.reserve = runs_here;
-    enum err_code code = where_steer(where, &steer, NULL, out, err);
-    if (code == ERR_USAGE && steer.reserve) { /* an earlier release's coordinator */
-        steer.reserve = false;
-        code = where_steer(where, &steer, NULL, out, err);
-    }
-    return code;
+    return where_steer(where, &steer, NULL, out, err);
 }
 
 /* A sweep, or a cell of a matrix. */
@@ -497,7 +493,7 @@ static int run_repeats(struct confirmation *self)
 {
     AUTO_STRBUF struct strbuf ids = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_FREE char *unused = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     bool needs_workers = where_needs_workers(&self->where, self->opts->args[0]);
     for (size_t i = 0; i < self->targets.len; i++) {
         struct target *target = &self->targets.ptr[i];
@@ -536,7 +532,7 @@ static int print_cells(struct confirmation *self, enum output_format format)
         struct confirm *confirm = &self->targets.ptr[i].confirm;
         leaderboard_sort(&confirm->leaderboard);
         unfinished = text_or(unfinished, confirm->unfinished);
-        reused = confirm->repeats > reused ? confirm->repeats : reused;
+        reused = MAX_OF(confirm->repeats, reused);
         for (size_t k = 0; k < confirm->leaderboard.len; k++) {
             json_t *row = make_row(confirm, k);
             json_copy_member(self->targets.ptr[i].response, "name", row, "cell");
@@ -567,7 +563,7 @@ static int cmd_confirm(const struct opts *opts)
 {
     CLEANUP(confirmation_fini) struct confirmation self = { .opts = opts };
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &self.where);
     if (output_format_get(opts, &format, &err) != ERR_OK
         || find_targets(&self, &err) != ERR_OK

@@ -195,12 +195,15 @@ make_text(const struct reproduction *repro, char **text_out, struct err *err)
         .newest = newest,
     };
     enum err_code code = spec_reproduce_text(&of, text_out, err);
-    static const char *const keys[][2] = { { "name", "continue.points.0.trial" },
-                                           { "run_id", "continue.points.0.run" },
-                                           { "output_dir",
-                                             "continue.points.0.output_dir" } };
+    const char *const keys[][2] = {
+        { json_str(repro->source, "name"), "continue.points.0.trial" },
+        { json_str(repro->source, "run_id"), "continue.points.0.run" },
+        { json_str(repro->source, "output_dir"), "continue.points.0.output_dir" },
+        { json_str(json_object_get(repro->source, "model"), "path"),
+          "continue.points.0.model" }
+    };
     for (size_t i = 0; i < ARRAY_LEN(keys) && code == ERR_OK; i++) {
-        const char *value = json_str(repro->source, keys[i][0]);
+        const char *value = keys[i][0];
         AUTO_FREE char *quoted = value != NULL ? quote(value) : NULL;
         code = quoted != NULL ? spec_text_replace(text_out, keys[i][1], quoted, err)
                               : code;
@@ -273,7 +276,7 @@ open_files(struct reproduction *repro, bool current, struct err *err)
 {
     AUTO_FREE char *text = NULL;
     const char *directory = json_text(repro->sweep, "directory");
-    struct err gone = { 0 };
+    struct err gone = {};
     enum err_code code = make_text(repro, &text, err);
     if (code == ERR_OK) {
         code = current ? inputs_renew(&text, directory, &repro->where, err)
@@ -307,7 +310,7 @@ open_files(struct reproduction *repro, bool current, struct err *err)
 static int run(struct reproduction *repro, const struct opts *opts)
 {
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *cache_dir = NULL;
     AUTO_FREE char *pool = NULL;
     const char *package = json_text(repro->revision, "project");
@@ -376,7 +379,7 @@ submit(const struct reproduction *repro, bool current, json_t **out, struct err 
 static int run_there(struct reproduction *repro, const struct opts *opts)
 {
     AUTO_JSON json_t *answer = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     place_warn_unused(opts);
     if (submit(repro, opt_given(opts, OPT_CURRENT), &answer, &err) != ERR_OK) {
         return output_fail(&err);
@@ -484,7 +487,7 @@ static void locate_files(const struct reproduction *repro)
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     if (look_open(&repro->where, &look, &err) == ERR_OK
         && look_ask(look, "show", "ref", repro->new_id, &sweep, &err) == ERR_OK) {
         const char *changed =
@@ -503,7 +506,7 @@ static int print_report(struct reproduction *repro, enum output_format format)
 {
     AUTO_JSON json_t *report = json_object();
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     if (compare(repro, report, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -528,14 +531,14 @@ static int rerun_source(struct reproduction *repro, const struct opts *opts)
         continue_spec_stored(json_text(repro->revision, "text"));
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *source = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     const char *id = json_str(json_object_get(repro->trial, "tags"), TAG_SOURCE_RUN);
     if (id == NULL || continues == NULL || !continues->takes_files) {
         return 0;
     }
     if (look_open(&repro->where, &look, &err) != ERR_OK
         || look_ask(look, "show", "ref", id, &source, &err) != ERR_OK) {
-        err_wrap(&err, "it continues %s", json_text(repro->trial, "continues"));
+        (void)err_wrap(&err, "it continues %s", json_text(repro->trial, "continues"));
         return output_fail(&err);
     }
     const char *before = json_str(json_object_get(source, "tags"), TAG_SOURCE_RUN);
@@ -564,7 +567,7 @@ static int rerun_source(struct reproduction *repro, const struct opts *opts)
 
 static int rerun(struct reproduction *repro, const struct opts *opts, const char *ref)
 {
-    struct err err = { 0 };
+    struct err err = {};
     bool current = opt_given(opts, OPT_CURRENT);
     int status = find(repro, ref, &err) == ERR_OK ? rerun_source(repro, opts)
                                                   : output_fail(&err);
@@ -586,7 +589,7 @@ static int cmd_reproduce(const struct opts *opts)
 {
     CLEANUP(reproduction_fini) struct reproduction repro = { .trial = NULL };
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &repro.where);
     if (output_format_get(opts, &format, &err) != ERR_OK
         || place_check_options(opts, &err) != ERR_OK) {

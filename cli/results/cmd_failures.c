@@ -75,7 +75,7 @@ static int print_causes(const struct sweep_listing *self, const char *sweep)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(RESULT_BYTES_MAX);
     AUTO_JSON json_t *causes = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (read_causes(self, sweep, &causes, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -93,7 +93,7 @@ static int cmd_failures(const struct opts *opts)
     AUTO_LOOK struct look *look = NULL;
     const char *ref = results_sweep_arg(opts);
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (list_open(opts, &format, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }

@@ -281,7 +281,7 @@ static int cmd_importance(const struct opts *opts)
 {
     AUTO_JSON json_t *response = NULL;
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     bool effects = opts->args_len > 1;
     json_t *args = objective_args(opts, results_sweep_arg(opts));
     if (effects) {

@@ -20,7 +20,7 @@ static int cmd_report(const struct opts *opts)
     AUTO_STRBUF struct strbuf page = STRBUF_INIT(HTML_REPORT_BYTES_MAX);
     AUTO_LOOK struct look *look = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     if (table_request_read(opts, results_sweep_arg(opts), &table, &err) != ERR_OK
         || look_open(&where, &look, &err) != ERR_OK) {

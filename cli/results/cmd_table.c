@@ -4,8 +4,8 @@
 #include "base/sys/environ.h"
 #include "cli/io/option_readers.h"
 #include "cli/results/query.h"
-#include "cli/tables/table_text.h"
 #include "client/connection/where.h"
+#include "core/table/table_text.h"
 
 static json_t *table_args(const struct opts *opts,
                           const struct table_request *request,
@@ -28,27 +28,6 @@ static json_t *table_args(const struct opts *opts,
     return args;
 }
 
-/* Replaces a cell's metrics by a column for each statistic of the shown ones. */
-static void flatten_metrics(json_t *cell, const json_t *shown)
-{
-    static const char *const keys[] = { "mean", "std", "runs" };
-    json_t *flat = json_object();
-    AUTO_JSON json_t *medians = json_object();
-    for (size_t i = 0; i < json_array_size(shown); i++) {
-        const char *name = json_string_value(json_array_get(shown, i));
-        const json_t *stats = json_object_get(json_object_get(cell, "metrics"), name);
-        for (size_t k = 0; stats != NULL && k < ARRAY_LEN(keys); k++) {
-            AUTO_FREE char *column = mem_printf("%s.%s", name, keys[k]);
-            json_put(flat, column, json_incref(json_object_get(stats, keys[k])));
-        }
-        json_copy_member(stats, "median", medians, name);
-    }
-    json_put(cell, "metrics", flat);
-    if (json_object_size(medians) > 0) {
-        json_put(cell, "median", json_incref(medians));
-    }
-}
-
 static int print_cells(const json_t *table, enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
@@ -58,10 +37,11 @@ static int print_cells(const json_t *table, enum output_format format)
     for (size_t i = 0; i < json_array_size(notes); i++) {
         output_say("%s", json_string_value(json_array_get(notes, i)));
     }
-    for (size_t i = 0; format != OUTPUT_JSON && i < json_array_size(cells); i++) {
-        flatten_metrics(json_array_get(cells, i), json_object_get(table, "shown"));
+    if (format == OUTPUT_JSON) {
+        output_rows(cells, NULL, 0, format, 0, &out);
+    } else {
+        table_text_cells(table, format == OUTPUT_CSV ? ',' : '\t', &out);
     }
-    output_rows(cells, NULL, 0, format, 0, &out);
     return output_flush_as(&out, format);
 }
 
@@ -75,13 +55,14 @@ static int cmd_table(const struct opts *opts)
     bool is_latex = str_list_has(STR_LIT("latex tex"), ' ', name);
     bool is_markdown = str_list_has(STR_LIT("markdown md"), ' ', name);
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     struct where where;
     where_resolve(opts, &where);
     if (!is_latex && !is_markdown && output_format_get(opts, &format, NULL) != ERR_OK) {
-        err_set(&err, ERR_USAGE,
-                "--output is '%s', expected table, json, csv, tsv, markdown or latex",
-                name);
+        (void)err_set(
+            &err, ERR_USAGE,
+            "--output is '%s', expected table, json, csv, tsv, markdown or latex",
+            name);
     }
     if (err.code != ERR_OK
         || table_request_read(opts, results_sweep_arg(opts), &request, &err) != ERR_OK

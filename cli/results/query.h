@@ -20,6 +20,6 @@ enum err_code results_query(const struct opts *opts,
                             json_t *args,
                             enum output_format *format_out,
                             json_t **response_out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

@@ -73,7 +73,7 @@ static int submit_again(const struct local_run_config *config,
                         json_t **out)
 {
     struct local_run_config again = *config;
-    struct err err = { 0 };
+    struct err err = {};
     again.workers.pool = pool;
     again.request.place = NULL; /* it stays where it is */
     again.request.launch_id = launch->sweep_id;
@@ -119,7 +119,7 @@ static const char *changed_pool(const char *pool, const struct launch *launch)
 static int record_pool(const char *home, const json_t *sweep, const char *pool)
 {
     AUTO_LAUNCH struct launch launch;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_POOL_SPEC struct pool_spec *spec = NULL;
     AUTO_FREE char *job_pool = NULL;
     output_say("the pool's new and pending jobs use the changed options");
@@ -167,7 +167,7 @@ int attach_follow(const struct where *where,
 {
     json_t *selected = json_object_get(response, "selected");
     const char *id = json_text(response, "id");
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code =
         selected == NULL ? follow_sweep(where, id, total, quiet, &err) : ERR_OK;
     for (void *at = json_object_iter(selected); at != NULL && code == ERR_OK;
@@ -205,12 +205,11 @@ enum err_code attach_find_job(const char *home,
                : err_wrap(err, "cannot tell whether the sweep has a coordinator job");
 }
 
-/* An earlier release runs all sweeps of its home, except those of its guests. */
+/* A coordinator that gives no answer may be running the sweep. */
 static bool is_served(const json_t *service)
 {
     return json_flag(service, "has_agents") || json_flag(service, "has_command")
-           || (service != NULL && json_object_get(service, "on_demand") == NULL
-               && !json_flag(service, "needs_agent"));
+           || (service != NULL && json_object_size(service) == 0);
 }
 
 static int join(const struct opts *opts,
@@ -266,7 +265,7 @@ bool attach(const struct opts *opts,
     AUTO_JSON json_t *service = attach_find_service(&where, json_text(sweep, "id"));
     AUTO_LAUNCH struct launch launch;
     struct coordinator_job_status job = { .exists = false };
-    struct err err = { 0 };
+    struct err err = {};
     IGNORE_ERR(launch_read_for(config->home, sweep, &launch), "then it has no job");
     if (!is_served(service)
         && attach_find_job(config->home, &launch, &job, &err) != ERR_OK) {

@@ -62,8 +62,8 @@ static char *title_of(const struct opts *opts, const struct further_config *conf
 static enum err_code
 run_file(const struct opts *opts, size_t refs, const char *path, struct err *err)
 {
-    CLEANUP(init_run_fini) struct init_run run = { .options = { 0 } };
-    start_words words = { 0 };
+    CLEANUP(init_run_fini) struct init_run run = { .options = {} };
+    start_words words = {};
     init_run_init(&run);
     start_add_options(opts, OPTS(FILE_OPTIONS), &words);
     for (size_t i = 0; i < words.len; i++) {
@@ -115,7 +115,7 @@ static int cmd_continue(const struct opts *typed)
     struct opts opts = *typed;
     const char *settings[OPT_REPEATS_MAX];
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     struct opt_reader reader = { .opts = typed, .err = &err };
     where_resolve_home(typed, &where);
     struct further_config config = { &where,
@@ -131,7 +131,8 @@ static int cmd_continue(const struct opts *typed)
                                      .settings = settings };
     opt_u32(&reader, OPT_TOP, 1, &config.best);
     if (opt_given(typed, OPT_MINIMIZE) && config.maximizes) {
-        err_set(&err, ERR_USAGE, "continue: give --minimize or --maximize, not both");
+        (void)err_set(&err, ERR_USAGE,
+                      "continue: give --minimize or --maximize, not both");
     }
     opts.repeats_len = 0;
     opts.values[OPT_SET] = NULL;
@@ -177,7 +178,8 @@ const struct verb cli_continue = {
     .summary = "Train the best trials for longer, or evaluate or fine-tune their models",
     .text = "Starts a sweep whose trials get the parameters and copies of the files of earlier\n"
             "trials, which do not change. The program resumes as after an interruption. A list\n"
-            "in --set gives each earlier trial a branch for every value.\n\n"
+            "in --set gives each earlier trial a branch for every value. Every seed of a trial\n"
+            "is continued, and of a matrix the best trials of every cell.\n\n"
             "The command writes NAME.yaml beside the earlier sweep's file, and runs it as\n"
             "`winnow run` does. The same line again resumes it. Without --pool or --slots,\n"
             "the trials run where the earlier sweep did.\n\n"

@@ -18,6 +18,7 @@
 
 #include "agent/batch/batch.h"
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
 #include "base/sys/log.h"
@@ -66,7 +67,7 @@ static const char *own_launch(void)
     return environ_nonempty(LAUNCH_ENV);
 }
 
-/* False, with a message, if this job has nothing to do. */
+/* False if this job has nothing to do. */
 static bool read_launch(struct job *job)
 {
     if (!launch_read(job->home, own_launch(), &job->launch)) {
@@ -74,8 +75,7 @@ static bool read_launch(struct job *job)
         return false;
     }
     if (job->launch.job_pool == NULL || job->number < job->launch.job_number) {
-        output_say("another coordinator has replaced this job");
-        return false;
+        return false; /* another coordinator has replaced it */
     }
     if (detached_command_has_ended(job->home, &job->launch)) {
         return false;
@@ -126,11 +126,11 @@ static int coordinate(const char *home,
                                        .workers.attachment.is_detached = true,
                                        .workers.attachment.job_lines = lines,
                                        .hooks = hooks };
-    struct err err = { 0 };
+    struct err err = {};
     start_config_from(launch, &config);
     config.workers.pool = pool;
     if (chdir(launch->directory) != 0) {
-        err_set_errno(&err, errno, "cannot enter '%s'", launch->directory);
+        (void)err_set_errno(&err, errno, "cannot enter '%s'", launch->directory);
         return output_fail(&err);
     }
     return launch->command != NULL ? job_command_run(home, launch, hooks)
@@ -150,9 +150,7 @@ static void note_progress(struct job *job)
 static bool should_yield(struct job *job, const json_t *status)
 {
     uint32_t yields = job->launch.job_yields;
-    int64_t patience_ms = (int64_t)YIELD_MS
-                          << (yields < YIELD_DOUBLINGS_MAX ? yields
-                                                           : YIELD_DOUBLINGS_MAX);
+    int64_t patience_ms = (int64_t)YIELD_MS << (MIN_OF(yields, YIELD_DOUBLINGS_MAX));
     if (json_int(status, "agents") > 0 || json_int(status, "pending_jobs") == 0) {
         job->needed_at = clock_mono();
     }
@@ -190,7 +188,7 @@ static int64_t hand_over_ms(const struct launch *launch)
         && pool_spec_parse(launch->job_pool, "pool", &pool, NULL) == ERR_OK) {
         left_ms = pool->time_ms;
     }
-    return left_ms - (left_ms / 4 < LEAD_MS_MAX ? left_ms / 4 : LEAD_MS_MAX);
+    return left_ms - (MIN_OF(left_ms / 4, LEAD_MS_MAX));
 }
 
 static void on_ending(void *ctx, const char *failure)
@@ -232,7 +230,7 @@ static bool has_failed_too_often(const struct job *job)
 static int run(struct job *job)
 {
     AUTO_FREE char *process = process_describe_self();
-    struct err err = { 0 };
+    struct err err = {};
     if (has_failed_too_often(job)) {
         return 0;
     }
@@ -287,12 +285,11 @@ static void leave_job(const char *home)
                "then the next coordinator replaces the job");
 }
 
-static bool on_standby_tick(void *ctx, const json_t *status, uint64_t trials_ended)
+static bool on_standby_tick(void *ctx, const json_t *status, uint64_t)
 {
     struct standby_run *self = ctx;
     AUTO_LAUNCH struct launch launch = { .json = NULL };
     struct mono now = clock_mono();
-    UNUSED(trials_ended);
     if (!self->is_leaving && standby_agent_is_done(0)) {
         self->is_leaving = true;
         self->leaving_since = now;
@@ -327,7 +324,7 @@ static void renew_coordinator_job(const char *home)
 {
     AUTO_LAUNCH struct launch launch;
     struct coordinator_job_status status;
-    struct err err = { 0 };
+    struct err err = {};
     if (may_coordinate(home, &launch)
         && coordinator_job_status(&launch, &status, NULL) == ERR_OK && !status.exists
         && coordinator_job_submit(home, &launch, &err) != ERR_OK) {
@@ -395,8 +392,8 @@ static int stand_by(const char *home)
  * it. */
 static int continue_elsewhere(struct job *job)
 {
-    struct err submit = { 0 };
-    struct err requeue = { 0 };
+    struct err submit = {};
+    struct err requeue = {};
     if (has_failed_too_often(job)) {
         return 1;
     }

@@ -2,8 +2,6 @@
 /* cmd_move_home.c – `winnow move-home`. */
 #include "cli/io/io.h"
 
-#include <unistd.h>
-
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "client/connection/connection.h"
@@ -13,18 +11,14 @@ static int cmd_move_home(const struct opts *opts)
 {
     AUTO_FREE char *retired = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve_home(opts, &where);
-    bool is_old = where.home == default_home_old();
-    const char *to = opts->args_len > 0 ? opts->args[0]
-                     : is_old           ? DEFAULT_HOME
-                                        : where.home;
+    const char *to = opts->args_len > 0 ? opts->args[0] : where.home;
+    AUTO_FREE char *old = default_home_old(where.home);
+    where.home = text_or(old, where.home);
     if (where_check_home(&where, &err) != ERR_OK
         || home_move(where.home, to, &retired, &err) != ERR_OK) {
         return output_fail(&err);
-    }
-    if (is_old) {
-        unlink(DEFAULT_HOME_POINTER);
     }
     output_say(
         "'%s' is now a shared home, which a coordinator on any machine can continue",
@@ -41,7 +35,7 @@ const struct verb cli_move_home = {
     .options = OPTS(OPT_HOME),
     .summary = "Convert a local home to a shared home that any node can use",
     .text = "Moves the home to DIR and converts it, with all sweeps, files and keys. Stop its\n"
-            "coordinator first. Release b2170098 and older cannot open a shared home.\n\n"
+            "coordinator first.\n\n"
             "Without DIR, the home is converted in place. The exception is a home that an\n"
             "earlier release put on the local disk because the project is on a network file\n"
             "system; that home moves to ./.winnow.\n",

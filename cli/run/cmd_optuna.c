@@ -100,8 +100,8 @@ static int exec_runner(const struct start *start, const char *role)
     const char *python = is_python(*script)
                              ? *script++
                              : text_or(environ_nonempty("WINNOW_PYTHON"), "python3");
-    start_words words = { 0 };
-    struct err err = { 0 };
+    start_words words = {};
+    struct err err = {};
     vec_push(&words, mem_strdup(python));
     vec_push(&words, mem_strdup("-m"));
     vec_push(&words, mem_strdup("winnow.optuna_runner"));
@@ -127,10 +127,11 @@ static int exec_runner(const struct start *start, const char *role)
         IGNORE_ERR(setenv("PYTHONHASHSEED", HASH_SEED, 1), "the name is valid");
     }
     if (python_code_exec(words.ptr, &err) == ERR_NOTFOUND) {
-        err_set(&err, ERR_USAGE,
-                "optuna: cannot find '%s'; activate the environment that has Optuna, "
-                "or name its Python: winnow optuna PATH/bin/python SCRIPT",
-                python);
+        (void)err_set(
+            &err, ERR_USAGE,
+            "optuna: cannot find '%s'; activate the environment that has Optuna, "
+            "or name its Python: winnow optuna PATH/bin/python SCRIPT",
+            python);
     }
     vec_destroy_all(&words, mem_free);
     return output_fail(&err);
@@ -139,7 +140,7 @@ static int exec_runner(const struct start *start, const char *role)
 static int detach_script(struct start *start)
 {
     const char *home = start->config->home;
-    struct err err = { 0 };
+    struct err err = {};
     int status = 0;
     /* Finds the errors that need no trial while there is a terminal, and applies --new,
      * which must happen only once. */
@@ -171,7 +172,7 @@ static int start_script(const struct opts *opts, char **words, struct str file)
     struct local_run_config config = { .home = text_or(opts->values[OPT_HOME], home) };
     CLEANUP(start_fini)
     struct start start = { .opts = opts, .config = &config, .script = words };
-    struct err err = { 0 };
+    struct err err = {};
     bool detach = opt_given(opts, OPT_DETACH);
     size_t suffix_len = str_ends(file, STR_LIT(".py")) ? strlen(".py") : 0;
     start.name = mem_strndup(file.ptr, file.len - suffix_len);
@@ -193,7 +194,7 @@ static int start_script(const struct opts *opts, char **words, struct str file)
 static int cmd_optuna(const struct opts *opts)
 {
     struct opts parsed = { .args_len = 0 };
-    struct err err = { 0 };
+    struct err err = {};
     int count = 0;
     if (parse_options(opts, &count, &parsed, &err) != ERR_OK) {
         return output_fail(&err);
@@ -207,12 +208,14 @@ static int cmd_optuna(const struct opts *opts)
     char **script = *words != NULL && is_python(*words) ? words + 1 : words;
     script += script != words && *script != NULL && strcmp(*script, "-m") == 0;
     if (*script == NULL) {
-        err_set(&err, ERR_USAGE, "optuna: expected SCRIPT, see winnow optuna --help");
+        (void)err_set(&err, ERR_USAGE,
+                      "optuna: expected SCRIPT, see winnow optuna --help");
     } else if (**script == '-') {
-        err_set(&err, ERR_USAGE,
-                "optuna: expected a script file instead of '%s'; set Python's options "
-                "with its environment variables",
-                *script);
+        (void)err_set(
+            &err, ERR_USAGE,
+            "optuna: expected a script file instead of '%s'; set Python's options "
+            "with its environment variables",
+            *script);
     } else {
         return start_script(&parsed, words, str_from(text_base_name(*script)));
     }

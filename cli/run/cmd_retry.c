@@ -32,7 +32,7 @@ static enum err_code states_parse(const char *text, unsigned *states, struct err
         rest = str_sub(rest, comma + 1, rest.len);
     }
     if (code != ERR_OK) {
-        err_wrap(err, "--state");
+        (void)err_wrap(err, "--state");
     }
     return code;
 }
@@ -76,7 +76,7 @@ static void update_running_snapshot(const struct opts *opts,
                                     struct ev_steer steer)
 {
     AUTO_JSON json_t *preview = NULL;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     bool held = false;
     if (steer.trials.dry_run || where->connect != NULL
         || !project_sweep_is_frozen(where->home, steer.sweep)) {
@@ -94,7 +94,7 @@ static int cmd_retry(const struct opts *opts)
     AUTO_TRIAL_ARGS struct trial_args args = { .sweep = NULL };
     AUTO_JSON json_t *answer = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     bool held = true;
     enum output_format format = OUTPUT_TABLE;
     where_resolve(opts, &where);

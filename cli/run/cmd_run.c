@@ -4,6 +4,7 @@
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "cli/cli.h"
+#include "cli/gpu_request.h"
 #include "cli/offer.h"
 #include "cli/pool/pool_options.h"
 #include "cli/run/earlier_sweep.h"
@@ -13,11 +14,12 @@
 #include "client/plan/plan.h"
 #include "client/project/inputs.h"
 #include "client/project/project_send.h"
+#include "client/project/spec_load.h"
 #include "core/spec/spec_continue.h"
 
-/* A local directory is normally used in place, and packed while its trials run. It is
- * packed before the first trial if it is a temporary copy, if other machines run the
- * trials, if it is frozen, or if `code` selects files. */
+/* A local directory is normally used in place, and packed only if it is small. It must
+ * be packed if it is a temporary copy, if other machines run the trials, if it is
+ * frozen, or if `code` selects files. */
 static enum err_code pack_first(const struct spec_file *file,
                                 const struct sweep_spec *spec,
                                 bool elsewhere,
@@ -68,11 +70,12 @@ static int run_sweep(const struct opts *opts,
     const struct sweep_spec *spec = config.request.spec;
     const struct matrix_start *matrix = config.request.matrix;
     const char *pool = config.workers.pool;
-    struct err err = { 0 };
+    struct err err = {};
     bool has_pool = pool != NULL || spec->pools_len > 0;
     /* New cells may join a matrix that runs elsewhere, and trials follow their sources.
      */
-    const char *earlier = matrix != NULL            ? json_str(matrix->parent, "id")
+    const char *earlier = matrix != NULL && matrix->parent != nullptr
+                              ? json_str(matrix->parent, "id")
                           : spec->continues != NULL ? spec->continues->sweep
                                                     : NULL;
     bool elsewhere =
@@ -102,7 +105,7 @@ static int run_file(const struct opts *opts)
     AUTO_MATRIX_START struct matrix_start matrix = { .cells = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve_home(opts, &where);
     AUTO_FREE char *cache_dir = NULL;
     AUTO_FREE char *pool = NULL;
@@ -116,7 +119,7 @@ static int run_file(const struct opts *opts)
 
     };
     if (opt_given(opts, OPT_NEW) && opt_given(opts, OPT_CONTINUE)) {
-        err_set(&err, ERR_USAGE, "run: give --continue or --new, not both");
+        (void)err_set(&err, ERR_USAGE, "run: give --continue or --new, not both");
         return output_fail(&err);
     }
     /* Everything is read and validated before anything is created on disk. */
@@ -138,6 +141,16 @@ static int run_file(const struct opts *opts)
         return output_fail(&err);
     }
     file.is_local = pool_text_shares_files(pool);
+    if (pool == NULL) {
+        spec_file_isolate(&file, config.quiet ? NULL : output_say);
+    }
+    gpu_request_add(&file, (struct gpu_wish){
+                               .home = opt_given(opts, OPT_NEW) ? nullptr : where.home,
+                               .list = opts->values[OPT_GPUS],
+                               .is_remote = pool != nullptr,
+                               .leaves_pool = opt_given(opts, OPT_SLOTS),
+                               .is_quiet = config.quiet,
+                               .say = output_say });
     if (workflow_refuse_options(opts, &err) != ERR_OK
         || sweep_file_load(opts, &where, &file, &spec, &matrix, &err) != ERR_OK) {
         return output_fail(&err);
@@ -188,6 +201,8 @@ const struct verb cli_run = {
             "file's changes and in its last place, or shown if it has finished. If the file\n"
             "could continue a finished or stopped sweep, run asks first; --continue and --new\n"
             "answer in advance. In a script, or with --set, it starts a new sweep.\n"
+            "If code or data has changed since a trial got its result, run asks too, and in\n"
+            "a script it needs one of the two options.\n"
             "Sweeps with different names can run at once in one directory; --slots limits\n"
             "each of them.\n\n"
             "The first Ctrl-C lets running trials finish, and a second one stops them.\n"

@@ -36,7 +36,7 @@ static int steer_each(const struct where *where,
                       struct ev_steer steer,
                       enum output_format format)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int status = 0;
     for (size_t i = 0; i < json_array_size(ids); i++) {
         AUTO_JSON json_t *response = NULL;
@@ -56,10 +56,10 @@ static int steer_workflow(const struct where *where,
                           enum output_format format)
 {
     AUTO_JSON json_t *sweeps = call_run_open_sweeps(call);
-    struct err err = { 0 };
+    struct err err = {};
     if (json_array_size(sweeps) == 0) {
-        err_set(&err, ERR_STATE, "no step of workflow '%s' is running",
-                json_text(call, "name"));
+        (void)err_set(&err, ERR_STATE, "no step of workflow '%s' is running",
+                      json_text(call, "name"));
         return output_fail(&err);
     }
     return steer_each(where, sweeps, steer, format);
@@ -120,7 +120,7 @@ static int steer(const struct opts *opts, enum steer_verb verb, const char *caus
 {
     AUTO_JSON json_t *answer = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     struct ev_steer steer = { .verb = verb,
                               .sweep = opts->args[0],
                               .drain = opt_given(opts, OPT_DRAIN),
@@ -185,7 +185,7 @@ static int stop_trials(const struct opts *opts)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     enum output_format format = OUTPUT_TABLE;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     opt_warn_unused(opts, OPTS(OPT_DRAIN), "on single trials");
     if (output_format_get(opts, &format, &err) != ERR_OK
@@ -201,8 +201,9 @@ static int stop_trials(const struct opts *opts)
     }
     size_t len = json_array_size(json_object_get(response, "trials"));
     if (len == 0) {
-        err_set(&err, ERR_STATE, "no such trial of sweep '%s' is running or queued",
-                json_text(response, "name"));
+        (void)err_set(&err, ERR_STATE,
+                      "no such trial of sweep '%s' is running or queued",
+                      json_text(response, "name"));
         return output_fail(&err);
     }
     if (format == OUTPUT_TABLE) {
@@ -242,7 +243,7 @@ static int cmd_resume(const struct opts *opts)
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *answer = NULL;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     enum output_format format = OUTPUT_TABLE;
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK
@@ -252,11 +253,12 @@ static int cmd_resume(const struct opts *opts)
     }
     AUTO_JSON json_t *call = call_run_find(&where, opts->args[0]);
     if (call != NULL) {
-        err_set(&err, ERR_USAGE,
-                "'%s' is a workflow: continue it by running the same command again, "
-                "with the file %s",
-                opts->args[0],
-                json_text(json_object_get(call, "tags"), "mlflow.source.name"));
+        (void)err_set(
+            &err, ERR_USAGE,
+            "'%s' is a workflow: continue it by running the same command again, "
+            "with the file %s",
+            opts->args[0],
+            json_text(json_object_get(call, "tags"), "mlflow.source.name"));
         return output_fail(&err);
     }
     if (where_request(&where, "ping", NULL, NULL, NULL) == ERR_OK

@@ -3,6 +3,7 @@
  * with
  * --follow wait for its end. Does not know how sweeps run. */
 #include "base/sys/fsx.h"
+#include "cli/gpu_request.h"
 #include "cli/io/io.h"
 
 #include <string.h>
@@ -99,7 +100,7 @@ static int run_beside(const struct opts *opts,
     const char *id = json_text(sweep, "id");
     json_decref(attach_find_service(where, id));
     bool needs_workers = where_needs_workers(where, id);
-    struct err err = { 0 };
+    struct err err = {};
     /* An earlier command may have finished it meanwhile. */
     AUTO_JSON json_t *now = NULL;
     if (where_ask(where, "show", "ref", id, &now, &err) != ERR_OK) {
@@ -150,6 +151,11 @@ static enum err_code submit(const struct opts *opts,
         return err->code;
     }
     file.is_local = neighbour->exists && pool_text_shares_files(neighbour->launch.pool);
+    gpu_request_add(
+        &file, (struct gpu_wish){
+                   .home = opt_given(opts, OPT_NEW) ? nullptr : where->home,
+                   .is_remote = !neighbour->exists || neighbour->launch.pool != nullptr,
+                   .say = output_say });
     if (workflow_refuse_options(opts, err) != ERR_OK
         || sweep_file_load(opts, where, &file, &spec, &matrix, err) != ERR_OK) {
         return err->code;
@@ -204,7 +210,7 @@ static int cmd_submit(const struct opts *opts)
     const char *id = NULL;
     struct where where;
     uint64_t total = 0;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     if (workflow_file_is(opts->args[0])) {
         return workflow_run(opts, &where, NULL);

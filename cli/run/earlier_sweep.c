@@ -10,6 +10,7 @@
 #include "cli/io/output.h"
 #include "cli/io/prompt.h"
 #include "client/project/inputs.h"
+#include "client/project/project.h"
 #include "client/project/sources.h"
 #include "client/project/spec_load.h"
 #include "client/start/decide.h"
@@ -162,8 +163,8 @@ static enum err_code choose_for_cells(struct matrix_start *start, struct err *er
         return ERR_OK;
     }
     output_say(
-        "the earlier results may not be comparable with new ones; they stay stored%s",
-        start->by_label ? "" : ", and return if you undo the change");
+        "the earlier results may not be comparable with new ones; they stay stored"
+        ", and return if you undo the change");
     if (prompt_is_typed()) {
         return ask_to_start_over(cost.may_continue, &start->wish, err);
     }
@@ -179,6 +180,29 @@ enum file_wish sweep_file_wish(const struct opts *opts)
     return opt_given(opts, OPT_NEW)        ? WISH_NEW
            : opt_given(opts, OPT_CONTINUE) ? WISH_CONTINUE
                                            : WISH_NONE;
+}
+
+/* A stored sweep that has the same fault must still resume. */
+static enum err_code check_params(const struct opts *opts,
+                                  const struct where *where,
+                                  const struct spec_file *file,
+                                  const struct sweep_spec *spec,
+                                  struct err *err)
+{
+    AUTO_JSON json_t *sweep = nullptr;
+    struct err fault = {};
+    if (spec_file_check_params(file, spec, &fault) == ERR_OK) {
+        return ERR_OK;
+    }
+    AUTO_SWEEP_SPEC struct sweep_spec *stored =
+        !opt_given(opts, OPT_NEW)
+                && where_ask(where, "show", "ref", spec->name, &sweep, nullptr)
+                       == ERR_OK
+            ? edited_file_parse(file, json_text(sweep, "text"))
+            : nullptr;
+    return stored != nullptr && spec_file_check_params(file, stored, nullptr) != ERR_OK
+               ? ERR_OK
+               : err_set(err, fault.code, "%s", fault.msg);
 }
 
 enum err_code sweep_file_load(const struct opts *opts,
@@ -198,6 +222,7 @@ enum err_code sweep_file_load(const struct opts *opts,
     if (sources_pin(file, where, opt_given(opts, OPT_NEW), err) != ERR_OK
         || spec_file_parse(file, output_say, spec_out, err) != ERR_OK
         || spec_file_warn(file, *spec_out, false, output_say, err) != ERR_OK
+        || check_params(opts, where, file, *spec_out, err) != ERR_OK
         || inputs_pin(file, spec_out, where, err) != ERR_OK) {
         return err->code;
     }
@@ -205,8 +230,73 @@ enum err_code sweep_file_load(const struct opts *opts,
                                   err);
 }
 
-/* Whether --continue would change nothing for the sweep as it is now. A coordinator
- * that names no decision may be too old for that option. */
+static bool keeps_a_cell(const struct matrix_start *start)
+{
+    bool found = start->matrix.has_selection;
+    for (size_t i = 0; i < start->matrix.len && !found; i++) {
+        enum file_decision decision = matrix_start_decide(start, i);
+        found = decision != FILE_NEW && decision != FILE_REPLACE;
+    }
+    return found;
+}
+
+/* Whether the file alone would let the earlier results count. */
+static bool keeps_results(const struct opts *opts,
+                          const struct local_run_config *config,
+                          const json_t *sweep,
+                          json_t **earlier_out)
+{
+    const struct start_request *request = &config->request;
+    if (request->matrix != nullptr) {
+        return keeps_a_cell(request->matrix);
+    }
+    enum file_decision decision =
+        start_decide(&(struct where){ .home = config->home }, request->file,
+                     request->spec, sweep, earlier_out);
+    return decision == FILE_ASK ? may_ask(opts) || request->wish == WISH_CONTINUE
+                                : file_decision_keeps_results(decision);
+}
+
+enum err_code earlier_sweep_check_project(const struct opts *opts,
+                                          struct local_run_config *config,
+                                          const json_t *sweep,
+                                          struct err *err)
+{
+    struct start_request *request = &config->request;
+    /* A driver compares the files that its program has read. */
+    bool has_driver = config->driver != nullptr && config->driver->fd >= 0;
+    if (request->wish == WISH_NEW || has_driver || request->spec->of_optuna
+        || start_is_held(sweep)) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *files =
+        project_changed_since_results(config->home, json_text(sweep, "id"));
+    AUTO_JSON json_t *earlier = nullptr;
+    if (files == nullptr || !keeps_results(opts, config, sweep, &earlier)) {
+        return ERR_OK;
+    }
+    const char *name = start_request_ref(request);
+    if (request->wish == WISH_NONE && may_ask(opts)) {
+        output_say("the project has changed (%s)", files);
+        if (request->matrix == nullptr) {
+            json_put_bool(earlier, "editable", false);
+            request->wish = ask_to_continue(name, earlier);
+        } else if (ask("Continue the matrix and keep its results? [y/N] ", "no", "yes")
+                   == 1) {
+            request->wish = WISH_CONTINUE;
+        }
+    }
+    config->takes_changes = request->wish == WISH_CONTINUE;
+    return request->wish != WISH_NONE
+               ? ERR_OK
+               : err_set(
+                   err, ERR_STATE,
+                   "the project has changed since '%s' got its results (%s); pass "
+                   "--continue to keep them, or --new to start over",
+                   name, files);
+}
+
+/* Whether --continue would change nothing for the sweep as it is now. */
 static bool continues_anyway(enum file_decision decision,
                              const json_t *sweep,
                              const json_t *earlier)
@@ -270,7 +360,7 @@ offer_stop(const struct opts *opts, const struct where *where, const json_t *swe
                                    .cause = "stopped for a new sweep of its name" };
     AUTO_STRBUF struct strbuf options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     where_add_options(where, &options);
     output_say(
         "an older sweep named %s is still running; stop it with winnow stop %.8s%s",

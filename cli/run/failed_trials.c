@@ -42,7 +42,7 @@ void failed_trials_update_snapshot(const struct opts *opts,
 {
     if (where->connect == NULL && project_sweep_is_frozen(where->home, sweep)) {
 
-        snapshot_update(where, sweep, (struct snapshot_request){ 0 });
+        snapshot_update(where, sweep, (struct snapshot_request){});
         return;
     }
     AUTO_JSON json_t *cells = NULL;

@@ -11,7 +11,7 @@
 enum err_code failed_trials_offer(const struct opts *opts,
                                   struct local_run_config *config,
                                   json_t **sweep,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 /* If the sweep's trials run a snapshot, a retry after a fix needs a new one. */
 void failed_trials_update_snapshot(const struct opts *opts,

@@ -29,7 +29,7 @@ bool attach(const struct opts *opts,
 enum err_code attach_find_job(const char *home,
                               const struct launch *launch,
                               struct coordinator_job_status *job,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* Prints how to watch and stop a detached sweep, or a command with several sweeps. */
 void attach_print_help(const char *home, const char *name, bool is_command);
@@ -97,14 +97,14 @@ struct launch start_describe(const struct start *start);
 /* For a workflow or a script, once `name` and `first_pool` are set. Both resume when
  * they are run again, so the coordinator's jobs do just that (job_command.c). Where a
  * job is only the default and is not possible, the command stays on this machine. */
-enum err_code start_place_command(struct start *start, struct err *err) MUST_USE;
+enum err_code start_place_command(struct start *start, struct err *err);
 /* Creates a home that jobs can use, or converts a local one, which must be closed. */
-enum err_code start_share_home(const char *home, struct err *err) MUST_USE;
+enum err_code start_share_home(const char *home, struct err *err);
 /* With job_pool and `id`: submits the first job and waits for it; returns the exit
  * status. */
 int start_submit_job(const struct start *start);
 /* Without job_pool, in the child of `background`. */
-enum err_code start_leave_terminal(struct start *start, struct err *err) MUST_USE;
+enum err_code start_leave_terminal(struct start *start, struct err *err);
 void start_fini(struct start *start);
 
 typedef VEC(char *) start_words; /* owned */
@@ -123,7 +123,6 @@ int workflow_run(const struct opts *opts,
                  const struct local_run_config *local);
 
 /* ERR_USAGE if a sweep file is given with options that only apply to workflows. */
-enum err_code workflow_refuse_options(const struct opts *opts,
-                                      struct err *err) MUST_USE;
+enum err_code workflow_refuse_options(const struct opts *opts, struct err *err);
 
 #endif

@@ -25,9 +25,8 @@
 
 static atomic_bool is_signalled;
 
-static void on_signal(int signum)
+static void on_signal(int)
 {
-    UNUSED(signum);
     is_signalled = true;
 }
 
@@ -103,7 +102,7 @@ static int watch(const char *home,
                  struct lease *lease,
                  bool *is_due_out)
 {
-    struct err err = { 0 };
+    struct err err = {};
     pid_t child = 0;
     int status = 0;
     if (spawn(home, launch->command, &child, &err) != ERR_OK) {
@@ -132,7 +131,7 @@ static int run_locked(const char *home,
                       struct start_hooks hooks,
                       struct lease *lease)
 {
-    struct err err = { 0 };
+    struct err err = {};
     bool is_due = false;
     int status = watch(home, launch, hooks, lease, &is_due);
     /* A signal or a takeover may have caused the command's error. */
@@ -157,7 +156,7 @@ int job_command_run(const char *home,
 {
     AUTO_FREE char *exit_path = detached_command_exit_path(home, launch);
     struct lease *lease = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the only thread */
     IGNORE_ERR(setenv(DETACHED_COMMAND_ENV, exit_path, 1), "the name is valid");
     enum err_code code = detached_command_lock(home, launch, &lease, &err);

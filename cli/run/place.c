@@ -256,7 +256,7 @@ static int start_in_directory(const struct opts *opts, struct local_run_config *
     const struct launch *place = config->request.place;
     AUTO_FREE char *home = NULL;
     AUTO_FREE char *here = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (fsx_real_path(".", &here, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -312,7 +312,7 @@ int place_start(const struct opts *opts,
 {
     AUTO_LAUNCH struct launch place;
     struct local_run_config placed = *config;
-    struct err err = { 0 };
+    struct err err = {};
     place_read(config->home, sweep, &place);
     return place_choose(opts, &place, &placed, &err) == ERR_OK
                ? start_in_directory(opts, &placed)

@@ -22,10 +22,9 @@
 /* clang-format on */
 
 /* The pool of --pool, with the arguments after the first; owned, or NULL. */
-enum err_code
-place_read_pool(const struct opts *opts, char **out, struct err *err) MUST_USE;
+enum err_code place_read_pool(const struct opts *opts, char **out, struct err *err);
 /* For a verb with PLACE_GROUPS, before it changes anything. */
-enum err_code place_check_options(const struct opts *opts, struct err *err) MUST_USE;
+enum err_code place_check_options(const struct opts *opts, struct err *err);
 bool place_names_pool(const struct opts *opts);
 /* For such a verb, if another process runs the trials. */
 void place_warn_unused(const struct opts *opts);
@@ -48,13 +47,13 @@ void place_warn_of_earlier(const struct opts *opts, const char *home, const char
 enum err_code place_choose(const struct opts *opts,
                            struct launch *place,
                            struct local_run_config *config,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* Continues in the directory from which the pool's jobs were submitted. *home_out is
  * the home's absolute path; owned. */
 enum err_code place_enter(const char *home,
                           const struct launch *launch,
                           char **home_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 #endif

@@ -27,16 +27,17 @@ bool revision_has_program(const json_t *revision)
 static int resume_study(const struct where *where, const json_t *sweep)
 {
     AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     const struct ev_steer steer = { .verb = STEER_RESUME,
                                     .sweep = json_text(sweep, "id"),
                                     .cause = "resumed from the command line" };
     if (strcmp(json_text(sweep, "state"), "running") == 0) {
         AUTO_FREE char *next = interrupted_next(where, sweep);
-        err_set(&err, ERR_STATE,
-                "sweep '%s' has no command, so winnow cannot run its trials; continue "
-                "it with %s",
-                json_text(sweep, "name"), next);
+        (void)err_set(
+            &err, ERR_STATE,
+            "sweep '%s' has no command, so winnow cannot run its trials; continue "
+            "it with %s",
+            json_text(sweep, "name"), next);
     } else if (where_steer(where, &steer, NULL, &response, &err) == ERR_OK) {
         interrupted_say(where, steer.sweep);
         return 0;
@@ -87,7 +88,7 @@ int resume_sweep(const struct opts *opts,
                                        .workers.packaged_sweep = packaged,
                                        .sweep_id_out = sweep_id_out };
     AUTO_JSON json_t *shown = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (where_ask(where, "show", "ref", sweep, &shown, NULL) == ERR_OK
         && json_str(shown, "text") != NULL && !revision_has_program(shown)) {
         return resume_study(where, shown);
@@ -146,22 +147,28 @@ static void warn_of_other_home(const struct opts *opts,
     }
 }
 
+/* A sweep that continues another starts in its place. */
+static const char *first_place(const struct sweep_spec *spec)
+{
+    return spec->continues != NULL ? spec->continues->sweep : NULL;
+}
+
 static int start_matrix(const struct opts *opts, struct local_run_config *config)
 {
     const char *id = json_str(config->request.matrix->parent, "id");
+    struct err err = {};
     if (id != NULL) {
+        if (earlier_sweep_check_project(opts, config, config->request.matrix->parent,
+                                        &err)
+            != ERR_OK) {
+            return output_fail(&err);
+        }
         restore_environment(config->home, id, true);
         config->request.wish = WISH_NONE; /* --new is for the selected cells */
     } else {
         config->request.wish = WISH_NEW; /* a sweep may have its name */
     }
-    return place_start(opts, id, config);
-}
-
-/* A sweep that continues another starts in its place. */
-static const char *first_place(const struct sweep_spec *spec)
-{
-    return spec->continues != NULL ? spec->continues->sweep : NULL;
+    return place_start(opts, text_or(id, first_place(config->request.spec)), config);
 }
 
 int resume_or_start(const struct opts *opts, struct local_run_config *config)
@@ -181,8 +188,9 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
     if (json_object_get(sweep, "matrix") != NULL) { /* which the file no longer is */
         config->request.wish = WISH_NEW;
     }
-    struct err err = { 0 };
-    if (failed_trials_offer(opts, config, &sweep, &err) != ERR_OK) {
+    struct err err = {};
+    if (earlier_sweep_check_project(opts, config, sweep, &err) != ERR_OK
+        || failed_trials_offer(opts, config, &sweep, &err) != ERR_OK) {
         return output_fail(&err);
     }
     enum file_decision decision;
@@ -236,7 +244,7 @@ int resume_to_cancel_jobs(const char *home, const json_t *sweep)
 {
     AUTO_LAUNCH struct launch launch;
     AUTO_FREE char *real = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (!launch_read_for(home, sweep, &launch) || launch.first_pool == NULL) {
         return 0;
     }
@@ -268,7 +276,7 @@ int resume_to_cancel_jobs(const char *home, const json_t *sweep)
 int resume_to_end_command(const char *home, const struct launch *launch)
 {
     AUTO_FREE char *real = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (detached_command_end(home, launch, LOCAL_RUN_INTERRUPTED, &err) != ERR_OK) {
         return output_fail(&err);
     }

@@ -298,7 +298,7 @@ int start_submit_job(const struct start *start)
     const char *home = start->config->home;
     struct launch launch = start_describe(start);
     struct coordinator_job_status job;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_LAUNCH struct launch last;
     launch.job_number = launch_read(home, start->id, &last) ? last.job_number : 0;
     print_job_arguments(&launch);
@@ -350,8 +350,11 @@ static void on_continuing(void *ctx, const char *id)
 {
     const struct start *start = ctx;
     const struct local_run_config *config = start->config;
+    bool takes_changes =
+        config->takes_changes && config->request.matrix == nullptr
+        && project_runs_snapshot(config->home, id, config->workers.attachment.has_pool);
     if (config->workers.packaged_sweep != NULL
-        || !project_sweep_is_frozen(config->home, id)) {
+        || !(takes_changes || project_sweep_is_frozen(config->home, id))) {
         return;
     }
     const struct snapshot_request request = {
@@ -365,11 +368,10 @@ static void on_continuing(void *ctx, const char *id)
     }
 }
 
-static bool is_last_command(void *ctx, const json_t *status, uint64_t trials_ended)
+static bool is_last_command(void *ctx, const json_t *status, uint64_t)
 {
     const struct start *start = ctx;
     const struct where where = { .home = start->config->home };
-    UNUSED(trials_ended);
     AUTO_JSON json_t *service =
         json_int(status, "commands") == 1 ? where_service(&where, NULL) : NULL;
     return json_flag(service, "on_demand");
@@ -384,7 +386,7 @@ static int move_into_job_later(struct start *start, struct local_run_config *con
                "job when they have exited");
     config->hooks.tick = is_last_command;
     while ((status = local_run(config)) == LOCAL_RUN_HANDED_OVER
-           && start_share_home(config->home, &(struct err){ 0 }) != ERR_OK) {
+           && start_share_home(config->home, &(struct err){}) != ERR_OK) {
         config->request.file = NULL;
         config->request.sweep = NULL;
         config->request.launch_id = start->id;
@@ -398,7 +400,7 @@ static int start_in_job(struct start *start)
     const struct local_run_config *config = start->config;
     const struct where where = { .home = config->home };
     AUTO_JSON json_t *sweep = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (start_share_home(config->home, &err) != ERR_OK
         || start_record(&config->request, config->home, &config->workers, output_say,
                         &sweep, &err)
@@ -433,7 +435,7 @@ static enum err_code check_request(const struct start *start, struct err *err)
 
 static int detach_sweep(struct start *start, struct local_run_config *config)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int status = 0;
     config->workers.attachment.is_detached = true;
     if ((start->job_pool != NULL
@@ -457,7 +459,7 @@ int start_sweep(const struct opts *opts, struct local_run_config *config)
 {
     CLEANUP(start_fini)
     struct start start = { .opts = opts, .config = config };
-    struct err err = { 0 };
+    struct err err = {};
     int status = 0;
     start.first_pool = mem_strdup(config->request.place->first_pool);
     if (choose_job_pool(&start, &err) != ERR_OK
@@ -521,7 +523,7 @@ void start_add_options(const struct opts *opts,
 static json_t *command_words(const struct opts *opts, char **script)
 {
     json_t *words = json_array();
-    start_words options = { 0 };
+    start_words options = {};
     json_push(words, json_utf8(script != NULL ? "optuna" : "run"));
     start_add_options(opts, OPTS(START_OPTIONS, OPT_HOME, OPT_NEW, OPT_OUTPUT),
                       &options);

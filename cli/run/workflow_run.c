@@ -46,9 +46,8 @@ struct runner {
 
 static atomic_bool is_signalled;
 
-static void on_signal(int signum)
+static void on_signal(int)
 {
-    UNUSED(signum);
     is_signalled = true;
 }
 
@@ -186,12 +185,9 @@ static enum err_code start_workers(struct runner *self, struct err *err)
 
 static enum err_code attach_workers(struct runner *self, struct err *err)
 {
-    AUTO_JSON json_t *service = where_service(self->where, NULL);
-    bool is_older = service != NULL && json_object_get(service, "on_demand") == NULL;
-    self->has_workers =
-        !is_older
-        && (self->config.workers.pool != NULL || self->config.request.launch_id != NULL
-            || where_needs_workers(self->where, NULL));
+    self->has_workers = self->config.workers.pool != NULL
+                        || self->config.request.launch_id != NULL
+                        || where_needs_workers(self->where, NULL);
     if (!self->has_workers) {
         offer_warn_unused(self->opts, OPT_HTTP);
         opt_warn_unused(self->opts, OPTS(OPT_POOL, POOL_KEY_OPTIONS),
@@ -308,7 +304,7 @@ static void on_changed(void *ctx, const struct call_step *step)
 static int submit_job(struct runner *self)
 {
     struct call *call = &self->call;
-    struct err err = { 0 };
+    struct err err = {};
     offer_warn_of_pool(self->opts, true);
     enum err_code code = call_run_end(&call->run, "SCHEDULED", &err);
     self->start.id = mem_strdup(call->run.id);
@@ -337,7 +333,7 @@ static int run_call(struct runner *self)
       refused = { "refused", "FINISHED", EXIT_REFUSED },
       interrupted = { "interrupted", "KILLED", EXIT_INTERRUPTED };
     struct call *call = &self->call;
-    struct err err = { 0 };
+    struct err err = {};
     catch_signals();
     enum err_code code = call_run_steps(call, &err);
     progress_clear(&self->progress);
@@ -378,7 +374,7 @@ static enum err_code read_options(struct runner *self, struct err *err)
 
 static int run_file(struct runner *self)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (self->is_run) {
         pool_warn_of_settings(NULL, self->config.workers.pool, output_say);
         self->start.name =
@@ -415,7 +411,7 @@ int workflow_run(const struct opts *opts,
                                        .quiet = opt_given(opts, OPT_QUIET) },
                            .is_run = local != NULL,
                            .must_detach = opt_given(opts, OPT_DETACH) };
-    struct err err = { 0 };
+    struct err err = {};
     int status = 0;
     if (read_options(&self, &err) != ERR_OK) {
         return output_fail(&err);

@@ -51,9 +51,6 @@ static enum err_code can_continue(void *ctx, const char *sweep, struct err *err)
     if (waiter->stall.kind == STALL_NO_SLOT) {
         return err_set(err, ERR_STATE, "%s", stall_text(STALL_NO_SLOT));
     }
-    if (waiter->stall.kind == STALL_OUTDATED) {
-        return err_set(err, ERR_VERSION, "%s", stall_text(STALL_OUTDATED));
-    }
     if (waiter->stall.kind == STALL_NO_AGENT && !waiter->has_warned) {
         waiter->has_warned = true;
         output_say("waiting, because %s", stall_text(STALL_NO_AGENT));

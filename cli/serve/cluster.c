@@ -24,9 +24,9 @@ static void watch_remote(void *arg)
 {
     struct cluster *cluster = arg;
     const struct where *where = cluster->where;
-    struct mono warned_at = { 0 };
+    struct mono warned_at = {};
     for (unsigned misses = 0; !cluster->is_closing; clock_sleep_ms(WATCH_MS)) {
-        struct err err = { 0 };
+        struct err err = {};
         misses =
             where_request(where, "ping", NULL, NULL, &err) == ERR_OK ? 0 : misses + 1;
         if (misses == 0 && warned_at.ns != 0) {
@@ -81,7 +81,7 @@ enum err_code cluster_open(struct cluster *cluster,
     if (where->connect == NULL) {
         struct attachment_state state = attachment_state(workers->attachment);
         AUTO_FREE char *name = mem_printf("model-%" PRIx64, state.command);
-        needs_agent = state.is_on_demand || (needs_agent && !state.is_older);
+        needs_agent = state.is_on_demand || needs_agent;
         workers->is_primary = false; /* it has no use for other agents or pools */
         if ((needs_agent
              && local_workers_start_agent(workers, NULL, false, err) != ERR_OK)

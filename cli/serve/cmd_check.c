@@ -67,9 +67,6 @@ static void print_task(const struct check *check, struct strbuf *out)
     const struct measure_report *report = &check->report;
     AUTO_FREE char *reason = check_task_reason(check);
     strbuf_addf(out, "\ntask: %s (%s)\n", task_name(report->task), reason);
-    if (check->has_only_metrics) {
-        return;
-    }
     if (report->task == TASK_CLASSIFICATION) {
         strbuf_addf(out, "%s predicts %s\n", check->own.name, check->own.form);
         if (check->baseline == BASELINE_OTHER) {
@@ -306,7 +303,7 @@ int cmd_check(const struct opts *opts)
                                        .wait = check_wait,
                                        .ctx = &waiter } };
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &waiter.where);
     for (size_t i = 0; i < opts->repeats_len; i++) {
         if (opts->repeats[i].id == OPT_REQUIRE) {

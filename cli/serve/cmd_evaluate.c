@@ -34,7 +34,7 @@ static int cmd_evaluate(const struct opts *opts)
     struct permutation_options permutation;
     struct metrics metrics;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     enum err_code code = check_options_permutation(opts, &options, &permutation, &err);
     if (code == ERR_OK) {

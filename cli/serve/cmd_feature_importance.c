@@ -80,7 +80,7 @@ int cmd_feature_importance(const struct opts *opts)
                                        .wait = check_wait,
                                        .ctx = &waiter } };
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &waiter.where);
     if (!opt_given(opts, OPT_REPEATS)) { /* it tells the trial what to compute */
         json_push(forwarded, json_utf8("--repeats=5"));

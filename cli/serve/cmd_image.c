@@ -18,16 +18,17 @@ int cmd_image(const struct opts *opts)
                                          .warn = output_say };
     struct blob_hash digest;
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     where_resolve(opts, &where);
     if (config.base == NULL || config.output == NULL) {
-        err_set(&err, ERR_USAGE, "models image: expected --base IMAGE and -o FILE.tar");
+        (void)err_set(&err, ERR_USAGE,
+                      "models image: expected --base IMAGE and -o FILE.tar");
         return output_fail(&err);
     }
     if (model_folder_open(&where, opts->args[1], &model, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    err = (struct err){ 0 };
+    err = (struct err){};
     if (image_build(&config, &digest, &deployment, &err) != ERR_OK) {
         return output_fail(&err);
     }

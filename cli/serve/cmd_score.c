@@ -61,10 +61,9 @@ static void on_finished(void *ctx, const struct err *err)
     end_signals_close(&score->signals);
 }
 
-static void on_signal(void *ctx, enum end_level level)
+static void on_signal(void *ctx, enum end_level)
 {
     struct score *score = ctx;
-    UNUSED(level);
     score->interrupted = true;
     scorer_interrupt(score->scorer);
 }
@@ -154,7 +153,7 @@ static int score_run(struct score *score, const char *input)
 {
     struct scorer_status status = scorer_status(score->scorer);
     bool quiet = opt_given(score->opts, OPT_QUIET);
-    struct err err = { 0 };
+    struct err err = {};
     if (!quiet) {
         print_start(status.restart_reason, status.done.rows);
     }
@@ -186,7 +185,7 @@ static int cmd_score(const struct opts *opts)
     AUTO_STRBUF struct strbuf where_options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct score score = { .opts = opts };
     struct scorer_config config;
-    struct err err = { 0 };
+    struct err err = {};
     int rc = uv_loop_init(&score.loop);
     ASSERT(rc == 0);
     IGNORE_ERR(signal(SIGPIPE, SIG_IGN) == SIG_ERR, "cannot fail");

@@ -114,10 +114,9 @@ static void on_failed(void *ctx, const struct err *err)
     }
 }
 
-static void on_signal(void *ctx, enum end_level level)
+static void on_signal(void *ctx, enum end_level)
 {
     struct serve *serve = ctx;
-    UNUSED(level);
     if (!serve->ending && !opt_given(serve->opts, OPT_QUIET)) {
         output_say("finishing open requests before exiting; press Ctrl-C again to exit "
                    "immediately");
@@ -208,7 +207,7 @@ read_options(struct serve *serve, struct model_server_config *out, struct err *e
 /* The address is bound first, so that nothing has started if it is taken. */
 static void serve_start(struct serve *serve, const struct model_server_config *config)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (model_server_create(config, &serve->server, &err) != ERR_OK) {
         serve->ending = true;
         serve->status = output_fail(&err);
@@ -231,7 +230,7 @@ static int cmd_serve(const struct opts *opts)
     AUTO_STRBUF struct strbuf where_options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct serve serve = { .opts = opts };
     struct model_server_config config;
-    struct err err = { 0 };
+    struct err err = {};
     if (read_options(&serve, &config, &err) != ERR_OK) {
         return output_fail(&err);
     }

@@ -18,28 +18,25 @@ static void print_counts(uint64_t completed, uint64_t rows, uint64_t errors)
     IGNORE_ERR(fflush(stdout), "nobody reads it any more");
 }
 
-/* The word is the dispatcher's address, or `-` for the trial's parameter `token`, which
- * earlier releases need. */
+/* The word is the dispatcher's address, or the token itself. */
 static enum err_code find_token(const char *word, char **out, struct err *err)
 {
     if (admission_is_address(word)) {
         return admission_token(word, out, err);
     }
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): one thread */
-    const char *token = strcmp(word, "-") == 0 ? getenv("WINNOW_PARAM_TOKEN") : word;
-    *out = mem_strdup(token != NULL ? token : "");
+    *out = mem_strdup(word);
     return ERR_OK;
 }
 
 static int cmd_worker(const struct opts *opts)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint64_t number = 0;
     AUTO_FREE char *token = NULL;
     struct worker_config config = { .folder = ".", .counted = print_counts };
     enum err_code code = num_parse_u64(str_from(opts->args[1]), &number);
     if (code != ERR_OK || u32_from_u64(number, &config.model) != ERR_OK) {
-        err_set(&err, ERR_USAGE, "invalid model number '%s'", opts->args[1]);
+        (void)err_set(&err, ERR_USAGE, "invalid model number '%s'", opts->args[1]);
         return output_fail(&err);
     }
     code = find_token(opts->args[0], &token, &err);

@@ -18,18 +18,18 @@
 /* With --watch, sets the hooks; pass them to alerts_destroy. */
 enum err_code alert_options_open(const struct opts *opts,
                                  struct recorder_config *watch,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* ---- check_options.c: the options that `models check` shares with its trials. */
 
 enum err_code check_options_read(const struct opts *opts,
                                  struct evaluate_options *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* The same, with the options of `models importance`. */
 enum err_code check_options_permutation(const struct opts *opts,
                                         struct evaluate_options *evaluate,
                                         struct permutation_options *out,
-                                        struct err *err) MUST_USE;
+                                        struct err *err);
 /* The given options that the trial needs, as a new array of "--name=value". */
 json_t *check_options_forward(const struct opts *opts) MUST_USE;
 
@@ -45,7 +45,7 @@ struct check_waiter {
 };
 
 /* `ctx` is a check_waiter. */
-enum err_code check_wait(void *ctx, const char *sweep, struct err *err) MUST_USE;
+enum err_code check_wait(void *ctx, const char *sweep, struct err *err);
 /* From here on, the first INT, TERM or HUP fails check_wait, so that the caller can
  * stop its sweeps. */
 void check_wait_defer_signals(void);
@@ -78,7 +78,7 @@ struct cluster {
 enum err_code cluster_open(struct cluster *cluster,
                            const struct opts *opts,
                            struct where *where,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* Also after an error, or without cluster_open. */
 void cluster_close(struct cluster *cluster);
 

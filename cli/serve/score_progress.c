@@ -3,6 +3,7 @@
  * rows is unknown, so the estimate uses the bytes read. */
 #include "cli/serve/internal.h"
 
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 
@@ -56,7 +57,7 @@ void score_progress_line(const struct score_progress *progress,
     if (progress->size > 0) {
         unsigned percent =
             (unsigned)(100.0 * (double)done.bytes / (double)progress->size);
-        strbuf_addf(out, ", %u%%", percent < 100 ? percent : 100);
+        strbuf_addf(out, ", %u%%", MIN_OF(percent, 100));
     }
     if (done.refused > 0) {
         strbuf_addf(out, ", %llu rejected", (unsigned long long)done.refused);

@@ -61,6 +61,7 @@ void best_trial_print(struct look *look,
     AUTO_JSON json_t *shown = json_object();
     AUTO_JSON json_t *rest = json_deep_copy(best);
     json_object_del(rest, "value");
+    json_object_del(rest, "model"); /* it follows, with the command that fetches it */
     if (json_object_get(rest, metric) != NULL || metric[0] == '\0') {
         metric = "value";
     }

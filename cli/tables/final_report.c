@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* final_report.c – builds the final report. It must not delay the end of a run, so
  * expensive queries are skipped. */
+#include "base/minmax.h"
 #include "cli/tables/tables.h"
 #include "client/reports/levels.h"
 #include "core/spec/sweep_spec.h"
@@ -284,9 +285,8 @@ void final_report_notes(const json_t *findings, size_t width, struct strbuf *out
     for (size_t i = 0; i < json_array_size(notes); i++) {
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(LINE_BYTES);
         const json_t *note = json_array_get(notes, i);
-        bool has_command = strcmp(json_text(note, "kind"), WARNING_REUSABLE) == 0;
         output_clean(json_text(note, "text"), &text);
-        add_wrapped(strbuf_str(&text), has_command ? 0 : width, out);
+        add_wrapped(strbuf_str(&text), width, out);
     }
 }
 
@@ -342,11 +342,6 @@ bool final_report_warn(const struct final_report *report)
     const char *id = json_text(report->sweep, "id");
     AUTO_JSON json_t *found = NULL;
     AUTO_JSON json_t *history = NULL;
-    const char *outdated =
-        json_str(json_object_get(report->sweep, "tags"), TAG_OUTDATED_AGENT);
-    if (outdated != NULL) {
-        output_say("%s", outdated);
-    }
     kept_files_warn(report->look, report->where, report->sweep);
     if (look_ask(report->look, "best", "sweep", id, &found, NULL) == ERR_OK) {
         const json_t *best = json_is_array(found) ? json_array_get(found, 0) : found;
@@ -584,7 +579,7 @@ void final_report_next(const struct final_report *report, struct strbuf *out)
         shell_word_add(trial, " ", &lines[i]);
         strbuf_add_str(&lines[i], strbuf_str(&place));
         size_t width = display_width(strbuf_str(&lines[i]));
-        widest = width > widest ? width : widest;
+        widest = MAX_OF(width, widest);
     }
     strbuf_adds(out, "next:\n");
     for (size_t i = 0; i < PROPOSALS; i++) {

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* final_table.c – the table with which a comparison ends. */
-#include "cli/tables/table_text.h"
+#include "cli/tables/final_table.h"
 
 #include "base/json_reader.h"
 #include "base/shell_word.h"
 #include "cli/io/io.h"
 #include "cli/term/term.h"
 #include "client/connection/where.h"
+#include "core/table/table_text.h"
 
 #define ROWS_MAX 20
 
@@ -16,7 +17,7 @@ static json_t *read_table(struct look *look, const char *ref, const char *by)
     json_t *table = NULL;
     json_put_optional(args, "by", by);
     IGNORE_ERR(look_query(look, "groups", args, &table, NULL),
-               "an older coordinator has none");
+               "the result is complete without it");
     return table;
 }
 

@@ -15,56 +15,41 @@
 /* A file is expected for this long after its trial has ended or a chunk has arrived. */
 #define ARRIVAL_MS 10000
 
-static bool is_below(const json_t *file, const char *dir)
-{
-    return text_has_head(json_text(file, "path"), dir, '/');
-}
-
 static bool has_state(const json_t *file, const char *state)
 {
     return strcmp(json_text(file, "state"), state) == 0;
 }
 
-/* Of a trial, or of all trials of a sweep; owned; may be NULL. */
-static json_t *list_artifacts(struct look *look, const char *run)
+/* The totals of a trial's files, or of a sweep's; owned; may be nullptr. */
+static json_t *summarize(struct look *look, const char *run)
 {
-    json_t *all = NULL;
-    IGNORE_ERR(look_ask(look, "artifacts", "run", run, &all, NULL),
+    AUTO_JSON json_t *args = json_object_with("run", run);
+    json_t *summary = nullptr;
+    json_put_bool(args, "summary", true);
+    IGNORE_ERR(look_query(look, "artifacts", args, &summary, nullptr),
                "then there are none");
-    return all;
+    return summary;
 }
 
-static bool is_kept(const json_t *file)
+static int64_t total_of(struct look *look, const char *run, const char *name)
 {
-    return artifact_is_work_file(json_text(file, "path"));
+    AUTO_JSON json_t *summary = summarize(look, run);
+    return json_int(summary, name);
 }
 
-/* The kept and the large files that can be fetched, now or soon. */
-static json_t *list_files(struct look *look, const char *run)
+static struct shown as_written(const char *path)
 {
-    AUTO_JSON json_t *all = list_artifacts(look, run);
-    json_t *files = json_array();
-    bool is_held = look_is_held(look);
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        json_t *file = json_array_get(all, i);
-        bool is_result = is_kept(file) || json_int(file, "size") >= STAGED_BYTES_MIN;
-        if (is_result
-            && (has_state(file, "here") || json_str(file, "staged") != NULL
-                || (is_held && has_state(file, "coming")))) {
-            json_push(files, json_incref(file));
-        }
-    }
-    return files;
+    return show_path(artifact_is_work_file(path) && strchr(path, '/') != nullptr
+                         ? strchr(path, '/') + 1
+                         : path);
 }
 
 static void add_names(const json_t *files, struct strbuf *out)
 {
     size_t len = json_array_size(files);
     for (size_t i = 0; i < len && i < NAMES_SHOWN_MAX; i++) {
-        const json_t *file = json_array_get(files, i);
-        const char *path = json_text(file, "path");
         strbuf_addf(out, "%s'%s'", i > 0 ? ", " : "",
-                    show_path(is_kept(file) ? strchr(path, '/') + 1 : path).text);
+                    as_written(json_text(json_array_get(files, i), "path")).text);
     }
     if (len > NAMES_SHOWN_MAX) {
         strbuf_addf(out, " and %zu more", len - NAMES_SHOWN_MAX);
@@ -81,13 +66,8 @@ static uint64_t count_written(const json_t *tags)
 
 static void add_cost(struct look *look, const json_t *sweep, struct strbuf *out)
 {
-    AUTO_JSON json_t *files = list_files(look, json_text(sweep, "id"));
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < json_array_size(files); i++) {
-        const json_t *file = json_array_get(files, i);
-        bytes +=
-            is_below(file, CHECKPOINT_FILES_DIR) ? (uint64_t)json_int(file, "size") : 0;
-    }
+    uint64_t bytes =
+        (uint64_t)total_of(look, json_text(sweep, "id"), "checkpoint_bytes");
     if (bytes > COSTLY_BYTES) {
         strbuf_addf(
             out,
@@ -106,31 +86,53 @@ static json_t *find_best(struct look *look, const json_t *sweep)
     return json_incref(json_is_array(best) ? json_array_get(best, 0) : best);
 }
 
+static void describe_model(const json_t *trial, struct strbuf *out)
+{
+    const json_t *model = json_object_get(trial, "model");
+    strbuf_addf(out, "'%s%s'", as_written(json_text(model, "path")).text,
+                json_flag(model, "is_directory") ? "/" : "");
+    if (json_is_false(json_object_get(model, "is_result"))) {
+        strbuf_addf(out, ", saved at step %lld, where the value was %.6g",
+                    (long long)json_int(model, "step"), json_num(model, "value"));
+    } else if (json_object_get(model, "step") == nullptr
+               && json_str(trial, "read") != nullptr
+               && strstr(json_text(model, "path"), "best") == nullptr) {
+        strbuf_adds(out, ", of an unknown step");
+    }
+}
+
 void kept_files_of_best(struct look *look,
                         const struct where *where,
                         const json_t *best,
                         const char *name,
                         struct strbuf *out)
 {
-    AUTO_JSON json_t *files =
-        best != NULL ? list_files(look, json_text(best, "run_id")) : NULL;
+    const json_t *model = json_object_get(best, "model");
     long long number = json_int(best, "number");
     if (json_str(best, "output_dir") != NULL) {
         strbuf_addf(out, "the output directory of trial %lld is ", number);
         shell_word_add(json_str(best, "output_dir"), " ", out);
         strbuf_addc(out, '\n');
     }
-    if (json_array_size(files) == 0) {
+    int64_t files = best != nullptr && model == nullptr
+                        ? total_of(look, json_text(best, "run_id"), "work_files")
+                        : 0;
+    if (model != nullptr) {
+        strbuf_addf(out, "the model of trial %lld is ", number);
+        describe_model(best, out);
+    } else if (files > 0) {
+        strbuf_addf(out, "trial %lld wrote %lld file%s, which the best trials keep",
+                    number, (long long)files, files > 1 ? "s" : "");
+    } else {
         return;
     }
-    AUTO_FREE char *trial = mem_printf("%s/%lld", name, number);
-    strbuf_addf(out, "trial %lld wrote ", number);
-    add_names(files, out);
-    strbuf_adds(
-        out, "; the best trials keep their files as artifacts:\n  winnow artifacts ");
-    shell_word_add(trial, " ", out);
-    strbuf_adds(out, " --to best");
-    where_add_options(where, out);
+    if (json_text(model, "path")[0] != '/') {
+        AUTO_FREE char *trial = mem_printf("%s/%lld", name, number);
+        strbuf_adds(out, ":\n  winnow artifacts ");
+        shell_word_add(trial, " ", out);
+        strbuf_adds(out, model != nullptr ? " --model --to best" : " --to best");
+        where_add_options(where, out);
+    }
     strbuf_addc(out, '\n');
 }
 
@@ -166,10 +168,11 @@ void kept_files_of_repeats(struct look *look,
     for (size_t i = 1; i < json_array_size(runs); i++) {
         AUTO_JSON json_t *run = NULL;
         const char *id = json_text(json_array_get(runs, i), "run_id");
-        AUTO_JSON json_t *files = list_files(look, id);
         IGNORE_ERR(look_ask(look, "show", "ref", id, &run, NULL), "then it wrote none");
         const json_t *tags = json_object_get(run, "tags");
-        if (json_array_size(files) > 0 && json_str(tags, TAG_FILES_TRIMMED) == NULL) {
+        if (total_of(look, id, "work_files") > 0
+            && json_str(tags, TAG_FILES_TRIMMED) == NULL
+            && json_str(tags, TAG_FILES_DROPPED) == nullptr) {
             kept++;
             mem_free(last);
             last = mem_strdup(json_text(run, "name"));
@@ -189,22 +192,20 @@ void kept_files_of_repeats(struct look *look,
     }
     if (deleted > 0) {
         strbuf_addf(out,
-                    "the files of %zu of its other seeds are not kept: only the "
-                    "winner's new seeds keep theirs, within keep_files.size\n",
+                    "the files of %zu of its other seeds are not kept; see "
+                    "keep_files.size\n",
                     deleted);
     }
 }
 
 uint64_t kept_files_size(const struct where *where, const char *sweep)
 {
-    AUTO_JSON json_t *files = NULL;
-    uint64_t bytes = 0;
-    IGNORE_ERR(where_ask(where, "artifacts", "run", sweep, &files, NULL),
-               "then there are none");
-    for (size_t i = 0; i < json_array_size(files); i++) {
-        bytes += (uint64_t)json_int(json_array_get(files, i), "size");
-    }
-    return bytes;
+    AUTO_LOOK struct look *look = nullptr;
+    AUTO_JSON json_t *sizes = nullptr;
+    return look_open(where, &look, nullptr) == ERR_OK
+                   && look_ask(look, "sizes", "runs", sweep, &sizes, nullptr) == ERR_OK
+               ? (uint64_t)json_int(json_object_get(sizes, sweep), "size")
+               : 0;
 }
 
 /* ---- warnings ---- */
@@ -265,14 +266,14 @@ static void
 warn_of_trial(struct look *look, const struct subject *trial, const char *run)
 {
     const json_t *tags = json_object_get(trial->shown, "tags");
-    AUTO_JSON json_t *all = list_artifacts(look, run);
+    AUTO_JSON json_t *summary = summarize(look, run);
     AUTO_JSON json_t *unstored = json_array();
+    const json_t *awaited = json_object_get(summary, "unstored");
     bool is_held = look_is_held(look);
-    uint64_t kept = 0;
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        json_t *file = json_array_get(all, i);
-        kept += is_kept(file);
-        if (!has_state(file, "here") && !(is_held && is_expected(file, trial->shown))) {
+    uint64_t kept = (uint64_t)json_int(summary, "work_files");
+    for (size_t i = 0; i < json_array_size(awaited); i++) {
+        json_t *file = json_array_get(awaited, i);
+        if (!(is_held && is_expected(file, trial->shown))) {
             json_push(unstored, json_incref(file));
         }
     }
@@ -326,15 +327,11 @@ void kept_files_warn_gone(struct look *look,
 static bool has_dropped_files(struct look *look, const json_t *trial)
 {
     const char *run = json_text(trial, "run_id");
-    AUTO_JSON json_t *files = list_artifacts(look, run);
     AUTO_JSON json_t *shown = NULL;
-    for (size_t i = 0; i < json_array_size(files); i++) {
-        if (is_kept(json_array_get(files, i))) {
-            return false;
-        }
-    }
-    return look_ask(look, "show", "ref", run, &shown, NULL) == ERR_OK
-           && count_written(json_object_get(shown, "tags")) > 0;
+    IGNORE_ERR(look_ask(look, "show", "ref", run, &shown, NULL), "then it wrote none");
+    const json_t *tags = json_object_get(shown, "tags");
+    return json_str(tags, TAG_FILES_DROPPED) != nullptr
+           || (count_written(tags) > 0 && total_of(look, run, "work_files") == 0);
 }
 
 /* Any trial of a Pareto front may be the one that the user chooses. */
@@ -360,11 +357,6 @@ void kept_files_warn(struct look *look, const struct where *where, const json_t 
 {
     AUTO_JSON json_t *best = find_best(look, sweep);
     AUTO_FREE char *id = mem_printf("%.8s", json_text(sweep, "id"));
-    const char *outdated =
-        json_str(json_object_get(sweep, "tags"), TAG_FILES_OUTDATED_AGENT);
-    if (outdated != NULL) {
-        output_say("%s", outdated);
-    }
     kept_files_warn_gone(look, where, best, id);
     warn_of_front(look, sweep);
 }

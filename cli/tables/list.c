@@ -136,7 +136,7 @@ int list_print(const struct list *list, const struct opts *opts)
                                       .wanted = opts->values[OPT_COLUMNS],
                                       .width = output_width() };
     struct pager pager;
-    struct err err = { 0 };
+    struct err err = {};
     pager_init(&pager, opt_given(opts, OPT_QUIET));
     enum err_code code = print_pages(list, &table, &pager, &err);
     int status = pager_end(&pager);
@@ -206,7 +206,7 @@ int list_export(const struct list *list,
                 enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(EXPORT_BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     const char *wanted = opts->values[OPT_COLUMNS];
     if (wanted == NULL) {
         output_rows(rows, list->members, list->members_len, format, 0, &out);
@@ -220,9 +220,8 @@ int list_export(const struct list *list,
 }
 
 static enum err_code
-next_of_one(void *ctx, json_t **rows_out, bool *more_out, struct err *err)
+next_of_one(void *ctx, json_t **rows_out, bool *more_out, struct err *)
 {
-    UNUSED(err);
     *rows_out = json_incref(ctx);
     *more_out = false;
     return ERR_OK;

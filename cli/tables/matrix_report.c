@@ -5,7 +5,7 @@
 #include "base/json_reader.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/option_readers.h"
-#include "cli/tables/table_text.h"
+#include "cli/tables/final_table.h"
 #include "client/connection/sweep_list.h"
 #include "client/reports/levels.h"
 #include "coordinator/engine/engine.h"
@@ -49,7 +49,7 @@ static bool is_filtered_out(struct sweep_listing probe, const json_t *sweep)
 {
     AUTO_JSON json_t *rows = NULL;
     struct opts opts = *probe.opts;
-    struct err err = { 0 };
+    struct err err = {};
     if (probe.page == NULL
         || !(opt_given(&opts, OPT_FILTER) || opt_given(&opts, OPT_STATE))) {
         return false;
@@ -94,7 +94,7 @@ static int export_sweeps(struct sweep_listing listing,
                          enum output_format format)
 {
     AUTO_JSON json_t *rows = json_array();
-    struct err err = { 0 };
+    struct err err = {};
     for (size_t i = 0; i < json_array_size(sweeps); i++) {
         AUTO_JSON json_t *own = NULL;
         const char *id = json_text(json_array_get(sweeps, i), "id");
@@ -115,7 +115,7 @@ int sweep_listing_run(const struct sweep_listing *listing,
     struct sweep_listing each = *listing;
     struct opts opts = *listing->opts;
     struct shared_page page = { .start = 0 };
-    struct err err = { 0 };
+    struct err err = {};
     struct opt_reader r = { .opts = listing->opts, .err = &err };
     if (json_array_size(sweeps) > 1) {
         opt_u32(&r, OPT_PAGE, 0, &page.start);
@@ -234,8 +234,6 @@ static void print_notes(json_t *notes, const json_t *printed, size_t limit)
 
 static void add_warnings(struct look *look, const json_t *cell, json_t *notes)
 {
-    static const char *const tags[] = { TAG_FILES_DISCARDED, TAG_FILES_OUTDATED_AGENT,
-                                        TAG_OUTDATED_AGENT };
     AUTO_JSON json_t *shown = NULL;
     const char *kind = NULL;
     json_t *text = NULL;
@@ -245,10 +243,8 @@ static void add_warnings(struct look *look, const json_t *cell, json_t *notes)
     {
         add_note(notes, cell, kind, json_string_value(text));
     }
-    for (size_t i = 0; i < ARRAY_LEN(tags); i++) {
-        add_note(notes, cell, tags[i],
-                 json_str(json_object_get(shown, "tags"), tags[i]));
-    }
+    add_note(notes, cell, TAG_FILES_DISCARDED,
+             json_str(json_object_get(shown, "tags"), TAG_FILES_DISCARDED));
 }
 
 static void

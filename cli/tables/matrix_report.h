@@ -13,7 +13,7 @@ void matrix_report_list(struct look *look, const char *ref, struct strbuf *out);
 enum err_code matrix_report_best(struct look *look,
                                  const json_t *args,
                                  json_t **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Prints on stderr why those may be misleading. `args` are as for `findings`. */
 void matrix_report_caveats(struct look *look, const json_t *args);
 

@@ -39,7 +39,7 @@ enum err_code descendants_pages(struct pages *pages,
                                 const struct opts *opts,
                                 const char *run,
                                 bool with_root,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* Prints such pages, without the root, as a table with indented names. Returns the exit
  * status. */
@@ -71,7 +71,7 @@ void final_report_name(const struct final_report *report, struct strbuf *out);
 enum err_code final_report_best(const struct final_report *report,
                                 bool *found_out,
                                 struct strbuf *out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* Appends the notes of a response to `findings`, wrapped to that width (0: none). */
 void final_report_notes(const json_t *findings, size_t width, struct strbuf *out);
 /* Appends how to fetch the files that the best trial wrote in its working copy. */
@@ -91,7 +91,7 @@ void final_report_next(const struct final_report *report, struct strbuf *out);
 /* ---- kept_files.c: reports what became of the files that trials wrote in their
  * working copies and checkpoint directories (core/work_files.h). */
 
-/* Appends where the files of `best` are, if it has any. `name` refers to its sweep
+/* Appends the model of `best`, or else that it has files. `name` refers to its sweep
  * in the command. */
 void kept_files_of_best(struct look *look,
                         const struct where *where,
@@ -155,7 +155,7 @@ struct list {
 
 /* `next` for a search; ctx: struct pages. */
 enum err_code
-list_next_page(void *ctx, json_t **rows_out, bool *more_out, struct err *err) MUST_USE;
+list_next_page(void *ctx, json_t **rows_out, bool *more_out, struct err *err);
 
 /* Prints a table and any error, and returns the exit status. */
 int list_print(const struct list *list, const struct opts *opts);
@@ -170,7 +170,7 @@ int list_export(const struct list *list,
 enum err_code list_open(const struct opts *opts,
                         enum output_format *format_out,
                         struct look **look_out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* As list_print, for rows that are already in memory. */
 int list_print_rows(const struct opts *opts,

@@ -4,6 +4,7 @@
 
 #include <stdarg.h>
 
+#include "base/minmax.h"
 #include "base/printable.h"
 #include "cli/term/term.h"
 
@@ -12,8 +13,7 @@
 
 void canvas_init(struct canvas *canvas, int rows, int cols)
 {
-    *canvas =
-        (struct canvas){ .rows = rows > 0 ? rows : 0, .cols = cols > 0 ? cols : 0 };
+    *canvas = (struct canvas){ .rows = MAX_OF(rows, 0), .cols = MAX_OF(cols, 0) };
     size_t len = (size_t)canvas->rows * (size_t)canvas->cols;
     canvas->cells = mem_alloc_array(len, sizeof *canvas->cells);
     for (size_t i = 0; i < len; i++) {

@@ -2,6 +2,8 @@
 /* canvas_plot.c – a compact line plot, labelled only at the ends of its axes. */
 #include "cli/term/canvas.h"
 
+#include "base/minmax.h"
+
 #include <math.h>
 #include <stdlib.h>
 
@@ -14,8 +16,8 @@ struct range {
 
 static void range_add(struct range *range, double value)
 {
-    range->low = value < range->low ? value : range->low;
-    range->high = value > range->high ? value : range->high;
+    range->low = MIN_OF(value, range->low);
+    range->high = MAX_OF(value, range->high);
 }
 
 static bool point_is_finite(const struct point *point)
@@ -44,7 +46,7 @@ static void draw_line(struct chart *chart, struct dot from, struct dot to)
 {
     int dx = to.x - from.x;
     int dy = to.y - from.y;
-    int len = abs(dx) > abs(dy) ? abs(dx) : abs(dy);
+    int len = MAX_OF(abs(dx), abs(dy));
     for (int i = 0; i <= len; i++) {
         double part = len > 0 ? (double)i / len : 0;
         chart_set_dot(chart, (size_t)(from.x + lround(part * dx)),

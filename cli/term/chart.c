@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* chart.c – rasterises points and lines, and prints them with axes and tick labels. */
+#include "base/minmax.h"
 #include "cli/term/canvas.h"
 #include "cli/term/term.h"
 
@@ -43,16 +44,16 @@ struct chart chart_new(struct chart_style style,
 {
     struct chart chart = { .style = style, .x = x, .y = y };
     double ticks[SCALE_TICKS_MAX];
-    chart.height = (height < 5 ? 5 : height) - 2;
+    chart.height = (MAX_OF(5, height)) - 2;
     for (size_t n = y_ticks(&chart, ticks), i = 0; i < n; i++) {
         AUTO_STRBUF struct strbuf label = STRBUF_INIT(LABEL_BYTES_MAX);
         scale_label(&y, ticks[i], &label);
         size_t cells = display_width(strbuf_str(&label));
-        chart.left = cells > chart.left ? cells : chart.left;
+        chart.left = MAX_OF(cells, chart.left);
     }
-    width = width < 20 ? 20 : width;
-    chart.left = chart.left > LABEL_CELLS_MAX ? LABEL_CELLS_MAX : chart.left;
-    chart.left = chart.left > width / 3 ? width / 3 : chart.left;
+    width = MAX_OF(20, width);
+    chart.left = MIN_OF(LABEL_CELLS_MAX, chart.left);
+    chart.left = MIN_OF(width / 3, chart.left);
     chart.width = width - chart.left - 2;
     chart.cells = mem_alloc_array(chart.width * chart.height, sizeof *chart.cells);
     return chart;
@@ -126,7 +127,7 @@ void chart_line(struct chart *chart, const struct chart_line *line)
     double fine = chart->style.unicode ? CHART_DOTS_Y : 1;
     double across = fabs(x1 - x0) * (double)chart->width * fine;
     double up = fabs(y1 - y0) * (double)chart->height * fine;
-    double longest = across > up ? across : up;
+    double longest = MAX_OF(across, up);
     if (!isfinite(longest)) {
         return;
     }
@@ -156,7 +157,7 @@ const char *shade_text(struct chart_style style, unsigned shade)
     static const char *const blocks[] = { " ", "\xe2\x96\x91", "\xe2\x96\x92",
                                           "\xe2\x96\x93", "\xe2\x96\x88" };
     static const char *const ascii[] = { " ", ".", "-", "+", "#" };
-    shade = shade > CHART_SHADES ? CHART_SHADES : shade;
+    shade = MIN_OF(CHART_SHADES, shade);
     return style.unicode ? blocks[shade] : ascii[shade];
 }
 
@@ -251,7 +252,7 @@ static void print_below(const struct chart *chart,
         size_t at = 0;
         scale_label(&chart->x, ticks[i], &label);
         size_t cells = display_width(strbuf_str(&label));
-        cells = cells > slot ? slot : cells;
+        cells = MIN_OF(slot, cells);
         if (!place(&chart->x, ticks[i], chart->width, &at) || cells > all) {
             continue;
         }

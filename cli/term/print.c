@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/printable.h"
 #include "base/times.h"
 #include "core/spec/sweep_spec.h"
@@ -49,7 +50,7 @@ void output_cell_as(const json_t *value, enum output_kind kind, struct strbuf *o
         struct wall time = { json_integer_value(value) };
         size_t len = wall_format_iso(time, text);
         text[10] = ' ';
-        strbuf_add(out, text, len > 19 ? 19 : len);
+        strbuf_add(out, text, MIN_OF(19, len));
     } else if (kind == OUTPUT_SPAN && json_is_integer(value)) {
         char text[NUM_TEXT_SIZE];
         strbuf_add(out, text, times_format_span(json_integer_value(value), text));

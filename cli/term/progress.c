@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
@@ -95,7 +96,7 @@ void progress_line(const struct progress *progress,
     strbuf_addf(out, ": %llu", (unsigned long long)done_of(view));
     if (view->total > 0) {
         /* A trial that replaces an excluded one is beyond the budget. */
-        uint64_t total = view->total > done_of(view) ? view->total : done_of(view);
+        uint64_t total = MAX_OF(view->total, done_of(view));
         strbuf_addf(out, "/%llu", (unsigned long long)total);
     }
     strbuf_adds(out, view->is_population ? " steps done" : " done");
@@ -208,7 +209,7 @@ static void
 say_reason(struct progress *progress, const struct progress_view *view, struct mono now)
 {
     if (view->waiting == NULL || progress->quiet) {
-        progress->reason_at = (struct mono){ 0 };
+        progress->reason_at = (struct mono){};
         return;
     }
     if (progress->reason_at.ns == 0) {

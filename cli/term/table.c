@@ -3,6 +3,8 @@
  * prints the table. */
 #include "cli/term/term.h"
 
+#include "base/minmax.h"
+
 /* A line of a table, or the names of its columns. */
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
@@ -90,7 +92,7 @@ measure(const struct table *table, struct table_field *field, const json_t *row)
         return;
     }
     size_t width = display_width(strbuf_str(&cell));
-    field->width = width > field->width ? width : field->width;
+    field->width = MAX_OF(width, field->width);
     field->numeric =
         field->numeric && json_is_number(value)
         && (kind == OUTPUT_TEXT

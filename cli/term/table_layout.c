@@ -18,7 +18,7 @@
 
 static size_t max(size_t a, size_t b)
 {
-    return a > b ? a : b;
+    return MAX_OF(a, b);
 }
 
 static bool is_long(const struct table_field *field)
@@ -30,13 +30,12 @@ static size_t full_width(const struct table *table, const struct table_field *fi
 {
     size_t title = display_width(str_from(field->title));
     if (table->overflow == TABLE_CUT_COLUMNS) {
-        return max(min_u64(title, NARROW_TITLE_MAX),
+        return max(MIN_OF(title, NARROW_TITLE_MAX),
                    is_long(field) ? field->width
-                                  : min_u64(field->width, NARROW_CELL_MAX));
+                                  : MIN_OF(field->width, NARROW_CELL_MAX));
     }
-    return min_u64(max(title, field->width), field->column->kind == OUTPUT_PATH
-                                                 ? SIZE_MAX
-                                                 : TABLE_CELL_WIDTH_MAX);
+    return MIN_OF(max(title, field->width),
+                  field->column->kind == OUTPUT_PATH ? SIZE_MAX : TABLE_CELL_WIDTH_MAX);
 }
 
 bool table_folds(const struct table *table, const struct table_field *field)
@@ -94,7 +93,7 @@ static void shorten(struct table_field **fields, size_t len, size_t width)
     for (size_t i = 0; i < len && total > width; i++) {
         if (is_long(fields[i])) {
             fields[i]->shown =
-                min_u64(fields[i]->shown, max(width / LONG_PART, LONG_WIDTH_MIN));
+                MIN_OF(fields[i]->shown, max(width / LONG_PART, LONG_WIDTH_MIN));
         }
     }
 }
@@ -105,8 +104,7 @@ widen(const struct table *table, struct table_field **fields, size_t len, size_t
 {
     for (size_t i = 0; i < len; i++) {
         if (is_long(fields[i])) {
-            size_t more =
-                min_u64(full_width(table, fields[i]) - fields[i]->shown, left);
+            size_t more = MIN_OF(full_width(table, fields[i]) - fields[i]->shown, left);
             fields[i]->shown += more;
             left -= more;
         }
@@ -130,7 +128,7 @@ table_layout(const struct table *table, size_t *len_out, struct strbuf *omitted)
     for (size_t i = 0; i < len; i++) {
         size_t gap = placed > 0 ? TABLE_GAP : 0;
         if (cuts ? left >= gap + NARROW_CUT_MIN : placed == 0) {
-            fields[i]->shown = min_u64(fields[i]->shown, left - gap);
+            fields[i]->shown = MIN_OF(fields[i]->shown, left - gap);
         }
         if (gap + fields[i]->shown <= left) {
             left -= gap + fields[i]->shown;

@@ -6,26 +6,9 @@
 #include <sys/types.h>
 
 #include "base/base.h"
+#include "base/display.h"
 #include "base/json.h"
 #include "figure/figure.h"
-
-/* ---- display.c: the width of text in terminal columns. The text must not contain
- * control characters (base/printable.h). */
-
-size_t display_width(struct str text);
-/* The longest prefix that fits into `columns`. */
-struct str display_head(struct str text, size_t columns);
-
-enum display_flags {
-    DISPLAY_LEFT = 0,
-    DISPLAY_RIGHT = 1u << 0, /* align right */
-    DISPLAY_ASCII = 1u << 1  /* mark truncation with "~" instead of an ellipsis */
-};
-/* Appends the text, padded or truncated to exactly `columns`. */
-void display_pad(struct str text, size_t columns, unsigned flags, struct strbuf *out);
-
-/* The first code point; 0 if the text does not start with valid UTF-8. */
-uint32_t display_code_point(struct str text);
 
 /* ---- print.c: formats JSON values for people, and writes to stdout and stderr without
  * passing control characters to a terminal. */
@@ -197,7 +180,7 @@ void table_learn(struct table *table, const json_t *rows);
 /* Declares the column "head.name" although no row has had a value for it yet. */
 void table_expect(struct table *table, const char *head, const char *name);
 /* Resolves `wanted`. ERR_USAGE, with the nearest name, for an unknown column. */
-enum err_code table_choose(struct table *table, struct err *err) MUST_USE;
+enum err_code table_choose(struct table *table, struct err *err);
 /* Appends rows that table_learn has seen, after the heading if that has changed. */
 void table_add(struct table *table, const json_t *rows, struct strbuf *out);
 /* Appends the list of omitted columns. */
@@ -209,7 +192,7 @@ void table_fini(struct table *table);
 enum err_code table_print(struct table *table,
                           const json_t *rows,
                           struct strbuf *out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Returns the visible fields in order, with `shown` set; the caller frees the array.
  * Appends the titles of those that do not fit to `omitted`, separated by commas. */

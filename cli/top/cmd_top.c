@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 #include "cli/top/internal.h"
@@ -67,10 +68,9 @@ static void do_work(uv_work_t *work)
     top->took_ms = mono_until_ms(clock_mono(), start);
 }
 
-static void on_work(uv_work_t *work, int status)
+static void on_work(uv_work_t *work, int)
 {
     struct top *top = work->data;
-    UNUSED(status);
     top->busy = false;
     top_model_take(&top->model, &top->update);
     top_update_fini(&top->update);
@@ -81,9 +81,7 @@ static void on_work(uv_work_t *work, int status)
         return;
     }
     uint64_t pause_ms = (uint64_t)top->took_ms * PAUSE_FACTOR;
-    pause_ms = pause_ms < PAUSE_MS_MIN   ? PAUSE_MS_MIN
-               : pause_ms > PAUSE_MS_MAX ? PAUSE_MS_MAX
-                                         : pause_ms;
+    pause_ms = pause_ms < PAUSE_MS_MIN ? PAUSE_MS_MIN : MIN_OF(PAUSE_MS_MAX, pause_ms);
     IGNORE_ERR(uv_timer_start(&top->timer, on_time, pause_ms, 0), "it is open");
 }
 
@@ -100,11 +98,10 @@ static void start_fetch(struct top *top)
 
 /* ---- the terminal ---- */
 
-static void on_keys(uv_poll_t *poll, int status, int events)
+static void on_keys(uv_poll_t *poll, int status, int)
 {
     struct top *top = poll->data;
     uint32_t key = 0;
-    UNUSED(events);
     if (status < 0) {
         uv_stop(&top->loop); /* the terminal is gone */
         return;
@@ -229,7 +226,7 @@ static int cmd_top(const struct opts *opts)
 {
     struct top top = { .busy = false };
     struct where where;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *sweep = NULL;
     where_resolve(opts, &where);
     if ((opts->args_len > 0

@@ -3,6 +3,7 @@
 #include "cli/top/internal.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "core/error_line.h"
 
 #define FAILURES_SHOWN 8
@@ -20,7 +21,7 @@ static void read_last_error(struct look *look, const char *run, struct strbuf *o
         return;
     }
     int64_t from = json_int(size, "size") - TAIL_BYTES;
-    json_put_i64(args, "offset", from > 0 ? from : 0);
+    json_put_i64(args, "offset", MAX_OF(from, 0));
     json_put_i64(args, "limit", TAIL_BYTES);
     if (look_query(look, "log", args, &tail, NULL) == ERR_OK) {
         error_line(str_from(json_text(tail, "data")), out);

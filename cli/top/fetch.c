@@ -7,6 +7,7 @@
 #include "cli/top/internal.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/listing.h"
@@ -84,8 +85,8 @@ static void run_action(struct top_fetch *fetch,
                        struct top_update *out)
 {
     AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
-    struct trial_range range = { 0 };
+    struct err err = {};
+    struct trial_range range = {};
     const char *cause = request->verb == STEER_PAUSE ? cause_text(CAUSE_USER_PAUSE)
                         : request->verb == STEER_RESUME
                             ? "resumed from the command line"
@@ -187,7 +188,7 @@ static void choose(struct top_fetch *fetch, const json_t *sweep)
         fetch->sweep = mem_strdup(id);
         fetch->metric = mem_strdup(json_text(sweep, "metric"));
         fetch->ended_read = fetch->failed_read = -1;
-        fetch->trend_at = fetch->budget_at = (struct mono){ 0 };
+        fetch->trend_at = fetch->budget_at = (struct mono){};
     }
     fetch->running = top_sweep_count(sweep, "running");
     fetch->failed = top_sweep_count(sweep, "failed");
@@ -207,15 +208,6 @@ static enum err_code search(struct top_fetch *fetch,
     json_put_optional(args, "filter", request->filter);
     json_put_optional(args, "order_by", request->order);
     json_put_optional(args, "page_token", request->token);
-    enum err_code code =
-        look_query(fetch->look, "search_trials", args, &out->page, &out->error);
-    if (code == ERR_OK
-        || !text_has_head(text_or(request->order, ""), RUNNING_FIRST, ',')) {
-        return code;
-    }
-    /* An older coordinator lacks that key. */
-    out->error = (struct err){ 0 };
-    json_put_str(args, "order_by", request->order + strlen(RUNNING_FIRST ","));
     return look_query(fetch->look, "search_trials", args, &out->page, &out->error);
 }
 
@@ -233,7 +225,7 @@ static void read_log(struct top_fetch *fetch,
         }
         offset = json_int(size, "size") - LOG_BYTES_FIRST;
     }
-    json_put_i64(args, "offset", offset > 0 ? offset : 0);
+    json_put_i64(args, "offset", MAX_OF(offset, 0));
     json_put_i64(args, "limit", LOG_BYTES_FIRST);
     IGNORE_ERR(look_query(fetch->look, "log", args, out, NULL), "it has none yet");
 }
@@ -313,7 +305,7 @@ find_change(struct top_fetch *fetch, bool *changed, struct err *err)
 static const json_t *default_sweep(struct top_fetch *fetch, const json_t *sweeps)
 {
     AUTO_JSON json_t *last = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     const json_t *own =
         look_ask(fetch->look, "resolve", "ref", "last", &last, &err) == ERR_OK
             ? find_sweep(sweeps, json_text(last, "run_id"))

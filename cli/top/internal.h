@@ -90,9 +90,8 @@ void top_update_fini(struct top_update *update);
 struct top_fetch;
 
 /* `where` is borrowed. Errors are those of look_open. */
-enum err_code top_fetch_open(const struct where *where,
-                             struct top_fetch **out,
-                             struct err *err) MUST_USE;
+enum err_code
+top_fetch_open(const struct where *where, struct top_fetch **out, struct err *err);
 /* NULL is fine. */
 void top_fetch_close(struct top_fetch *fetch);
 

@@ -3,6 +3,7 @@
 #include "cli/top/internal.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "cli/io/pages.h"
 
 /* Of a filter or an order that is being typed. */
@@ -349,20 +350,6 @@ static void erase(struct strbuf *typed)
     strbuf_truncate(typed, len > 0 ? len - 1 : 0);
 }
 
-static void type(struct strbuf *typed, uint32_t code)
-{
-    if (code < 0x80) {
-        strbuf_addc(typed, (char)code);
-        return;
-    }
-    int more = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-    static const unsigned char leads[] = { 0, 0xc0, 0xe0, 0xf0 };
-    strbuf_addc(typed, (char)(leads[more] | code >> (6 * more)));
-    for (int i = more - 1; i >= 0; i--) {
-        strbuf_addc(typed, (char)(0x80 | (code >> (6 * i) & 0x3f)));
-    }
-}
-
 static enum top_effect prompt_key(struct top_model *model, uint32_t key)
 {
     if (key == TOP_KEY_ESCAPE) {
@@ -378,7 +365,7 @@ static enum top_effect prompt_key(struct top_model *model, uint32_t key)
     } else if (key == ('U' & 0x1f)) {
         strbuf_reset(&model->typed);
     } else if (key >= ' ' && key < TOP_KEY_UP) {
-        type(&model->typed, key);
+        strbuf_add_code_point(&model->typed, key);
     }
     return TOP_REDRAW;
 }
@@ -454,7 +441,7 @@ static enum top_effect trial_key(struct top_model *model, uint32_t key)
         return TOP_REDRAW;
     case TOP_KEY_PAGE_DOWN:
     case ' ':
-        *above -= *above > page ? page : *above;
+        *above -= MIN_OF(page, *above);
         return TOP_REDRAW;
     case TOP_KEY_HOME:
         log_up(&model->open, SIZE_MAX);
@@ -526,7 +513,7 @@ void top_model_request(struct top_model *model, struct top_request *out)
         .order = mem_strdup(model->order != NULL ? model->order : order),
         .token = mem_strdup(
             model->tokens.len > 0 ? model->tokens.ptr[model->tokens.len - 1] : NULL),
-        .rows = layout.trials < TRIALS_SHOWN_MAX ? layout.trials : TRIALS_SHOWN_MAX,
+        .rows = MIN_OF(layout.trials, TRIALS_SHOWN_MAX),
         .trial = open->number,
         .attempt = open->attempt,
         .points = open->points_read,
@@ -645,7 +632,7 @@ void top_model_take(struct top_model *model, struct top_update *update)
     if (update->has_trend) {
         trend_fini(&model->trend);
         model->trend = update->trend;
-        update->trend = (struct trend){ .best = { 0 } };
+        update->trend = (struct trend){ .best = {} };
     }
     model->total = update->has_total ? update->total : model->total;
     model->ends_ms = update->has_total ? update->ends_ms : model->ends_ms;

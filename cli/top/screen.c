@@ -147,7 +147,7 @@ void screen_close(void)
 
 void screen_size(int *rows, int *cols)
 {
-    struct winsize size = { 0 };
+    struct winsize size = {};
     if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0
         && size.ws_col > 0 && (size.ws_row != LINES || size.ws_col != COLS)) {
         (void)resizeterm(size.ws_row, size.ws_col);

@@ -3,6 +3,7 @@
 #include "cli/top/internal.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "cli/io/output.h"
 #include "core/cause.h"
 
@@ -16,7 +17,7 @@ static int64_t busy_slots(const json_t *agent)
 {
     int64_t slots = json_int(agent, "slots");
     int64_t attempts = json_int(agent, "running");
-    return attempts < slots ? attempts : slots;
+    return MIN_OF(attempts, slots);
 }
 
 /* ---- header and footer ---- */
@@ -106,7 +107,7 @@ static int name_cols(int cols)
     for (size_t i = 0; i < ARRAY_LEN(count_columns); i++) {
         rest -= cols >= count_columns[i].cols_min ? COUNT_COLS : 0;
     }
-    return rest < 4 ? 4 : rest > 40 ? 40 : rest;
+    return rest < 4 ? 4 : MIN_OF(40, rest);
 }
 
 /* One row, or with NULL the titles. */
@@ -201,7 +202,8 @@ static void draw_headline(const struct top_model *model,
     const char *cause = json_text(sweep, "cause");
     if (strcmp(json_text(sweep, "state"), "running") == 0
         && !cause_json_is(sweep, CAUSE_DISK_FULL)) {
-        cause = ""; /* the cause of the last resume is no longer relevant */
+        /* The cause of the last resume is no longer relevant. */
+        cause = json_text(sweep, "gpu_sharing");
     }
     strbuf_addf(&text, "%s%s", cause[0] != '\0' ? ": " : "", cause);
     canvas_put(out, (struct strip){ row, 1, out->cols - 2 }, STYLE_PLAIN,

@@ -92,7 +92,7 @@ draw_log(const struct top_open *open, struct strip at, int rows, struct canvas *
     size_t from = back(text, (size_t)rows);
     printable_add_plain(str_sub(text, from, text.len), &plain);
     struct str rest = strbuf_str(&plain);
-    struct str line = { 0 };
+    struct str line = {};
     for (int i = 0; i < rows && str_split_next(&rest, '\n', &line); i++) {
         AUTO_FREE char *owned = mem_strndup(line.ptr, line.len);
         canvas_put(out, at, STYLE_PLAIN, owned);

@@ -3,6 +3,7 @@
 #include "cli/top/internal.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "cli/io/interrupted.h"
 
 #define CELL_BYTES_MAX ((size_t)4096)
@@ -28,7 +29,7 @@ void top_time_text(const json_t *trial, int64_t now_ms, struct strbuf *out)
         && strcmp(state, "interrupted") != 0) {
         int64_t ms = json_int(trial, "duration_ms");
         ms = ms > 0 ? ms : (end > 0 ? end : now_ms) - start;
-        strbuf_add(out, text, times_format_span(ms > 0 ? ms : 0, text));
+        strbuf_add(out, text, times_format_span(MAX_OF(ms, 0), text));
     }
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_try.c – `winnow plan --try`: runs one trial of a sweep in a temporary home, and
  * prints whether its parameters arrived and which metrics were found. */
+#include "cli/gpu_request.h"
 #include "cli/io/io.h"
 
 #include <unistd.h>
@@ -24,8 +25,12 @@ read_file(struct try_sweep *sweep, const struct opts *opts, struct err *err)
 {
     where_resolve(opts, &sweep->where);
     if (sweep_option_read(opts, &sweep->file, err) != ERR_OK
-        || matrix_file_use_first(&sweep->file, output_say, err) != ERR_OK
-        || sources_pin(&sweep->file, &sweep->where, false, err) != ERR_OK
+        || matrix_file_use_first(&sweep->file, output_say, err) != ERR_OK) {
+        return err->code;
+    }
+    gpu_request_add(&sweep->file,
+                    (struct gpu_wish){ .is_local = true, .say = output_say });
+    if (sources_pin(&sweep->file, &sweep->where, false, err) != ERR_OK
         || spec_file_parse(&sweep->file, output_say, &sweep->spec, err) != ERR_OK
         || spec_file_warn(&sweep->file, sweep->spec, true, output_say, err) != ERR_OK
         || inputs_pin(&sweep->file, &sweep->spec, &sweep->where, err) != ERR_OK) {
@@ -118,7 +123,7 @@ int cmd_try(const struct opts *opts)
     CLEANUP(try_sweep_fini) struct try_sweep sweep = { .http = opts->values[OPT_HTTP] };
     AUTO_JSON json_t *report = NULL;
     enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
+    struct err err = {};
     if (output_format_get(opts, &format, &err) != ERR_OK
         || read_file(&sweep, opts, &err) != ERR_OK) {
         return output_fail(&err);

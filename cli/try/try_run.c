@@ -93,7 +93,7 @@ describe_progress(const struct where *where, const char *sweep_id, struct strbuf
 {
     AUTO_JSON json_t *trials = NULL;
     AUTO_JSON json_t *metrics = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (where_ask(where, "trials", "sweep", sweep_id, &trials, &err) != ERR_OK
         || where_ask(where, "metrics", "run",
                      json_text(json_array_get(trials, 0), "run_id"), &metrics, &err)
@@ -155,7 +155,7 @@ static int run_trial(struct try_run *run, struct err *err)
 int try_run_point(const struct try_sweep *sweep, const double *x, json_t **report_out)
 {
     CLEANUP(try_run_fini) struct try_run run = { .sweep = sweep };
-    struct err err = { 0 };
+    struct err err = {};
     if (make_file(&run, x, &err) != ERR_OK || make_home(&run, &err) != ERR_OK) {
         return output_fail(&err);
     }

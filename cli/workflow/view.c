@@ -29,7 +29,7 @@ static void warn_of_sweep(const struct call *call, const struct call_step *step)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (look_open(call->run.where, &look, &err) != ERR_OK
         || look_ask(look, "show", "ref", json_text(step->record, "run"), &sweep, &err)
                != ERR_OK) {

@@ -20,7 +20,7 @@ enum err_code workflow_options_open(const struct opts *opts,
                                     bool is_local,
                                     const char *continued_run,
                                     struct resolver **out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* ---- plan.c: `winnow plan` for a workflow. */
 
@@ -28,7 +28,7 @@ enum err_code workflow_options_open(const struct opts *opts,
 enum err_code workflow_plan(const struct opts *opts,
                             enum output_format format,
                             struct strbuf *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- view.c: prints the progress and the result of a workflow's call. */
 

@@ -117,7 +117,7 @@ void ask_tell_request(struct ask_tell *study,
         return;
     }
     struct mono end = mono_add_ms(clock_mono(), line != NULL ? RECONNECT_MS : LEAVE_MS);
-    struct err err = { 0 };
+    struct err err = {};
     while (study->failure.code == ERR_OK
            && send_line(study, line, answers, &err) != ERR_OK) {
         bool is_temporary = err.code == ERR_CLOSED || err.code == ERR_TIMEOUT;
@@ -140,7 +140,7 @@ static enum err_code keep_alive(struct ask_tell *study, struct err *err)
 
 void ask_tell_idle(struct ask_tell *study)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (study->local.engine == NULL) {
         IGNORE_ERR(keep_alive(study, &err), "the next request reports errors");
     }
@@ -177,10 +177,7 @@ open_in_home(struct ask_tell *study, struct ev_submit submit, struct err *err)
         return err->code;
     }
     struct attachment_state state = attachment_state(study->attachment);
-    if (state.is_older && study->has_command) {
-        return refuse_command(&submit, err);
-    }
-    submit.reserve = !state.is_older;
+    submit.reserve = true;
     AUTO_JSON json_t *args = where_submit_args(&submit);
     if (attachment_request(study->attachment, "submit", args, &study->submitted, err)
         != ERR_OK) {
@@ -189,7 +186,7 @@ open_in_home(struct ask_tell *study, struct ev_submit submit, struct err *err)
     const char *id = json_text(study->submitted, "id");
     held_sweeps_add(study->held, id);
     study->id = state.command;
-    study->is_alone = !state.is_older && !held_sweeps_is_shared(study->held, id);
+    study->is_alone = !held_sweeps_is_shared(study->held, id);
     enum err_code code = keep_alive(study, err);
     return code == ERR_CLOSED ? ERR_OK : code;
 }

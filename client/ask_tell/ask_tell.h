@@ -25,7 +25,7 @@ enum err_code ask_tell_open(const struct where *where,
                             bool has_command,
                             const struct ev_submit *submit,
                             struct ask_tell **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* "created", "resumed" or "finished": what opening it did. Borrowed. */
 const char *ask_tell_status(const struct ask_tell *study);
@@ -43,7 +43,7 @@ void ask_tell_request(struct ask_tell *study,
 void ask_tell_idle(struct ask_tell *study);
 
 /* Errors are fatal: answers not yet given must not be given. */
-enum err_code ask_tell_check(struct ask_tell *study, struct err *err) MUST_USE;
+enum err_code ask_tell_check(struct ask_tell *study, struct err *err);
 
 /* Open trials stay open: the next process hands them out again. NULL is fine. */
 void ask_tell_close(struct ask_tell *study);

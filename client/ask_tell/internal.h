@@ -21,7 +21,7 @@ struct local_study {
 enum err_code local_study_open(struct local_study *study,
                                const struct ev_submit *submit,
                                json_t **out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* As ask_tell_request. */
 void local_study_request(struct local_study *study,
                          const struct str *line,

@@ -15,7 +15,7 @@
 void local_study_flush(struct local_study *study)
 {
     CLEANUP(effects_fini) struct effects effects = study->effects;
-    study->effects = (struct effects){ 0 };
+    study->effects = (struct effects){};
     for (size_t i = 0; i < effects.list.len; i++) {
         if (effects.list.ptr[i].kind == FX_WARN) {
             study->warn("%s", effects.list.ptr[i].as.warning);

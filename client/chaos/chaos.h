@@ -81,7 +81,7 @@ void chaos_violation(struct chaos_report *report, const char *fmt, ...)
  * what goes wrong later is a violation. Blocks SIGINT and SIGTERM while it runs. */
 enum err_code chaos_break(const struct chaos_config *config,
                           struct chaos_report *report,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Compares store and record; findings become violations. Nothing may run any more. */
 void chaos_audit(const struct chaos_config *config, struct chaos_report *report);
@@ -94,7 +94,7 @@ enum err_code chaos_spawn(const struct chaos_config *config,
                           const char *name,
                           const char *const *argv,
                           pid_t *pid_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* How many processes carry this run's mark; appends what they are, and kills them if
  * `end`. */
 size_t
@@ -108,11 +108,10 @@ struct chaos_ballast;
 enum err_code chaos_disk_check(const char *home,
                                const char *folder,
                                uint64_t bytes_max,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* Fills the file system of the home. */
-enum err_code chaos_ballast_create(const char *home,
-                                   struct chaos_ballast **out,
-                                   struct err *err) MUST_USE;
+enum err_code
+chaos_ballast_create(const char *home, struct chaos_ballast **out, struct err *err);
 /* Takes what has become free since. */
 void chaos_ballast_fill(struct chaos_ballast *self);
 /* Gives the space back. NULL is fine. */
@@ -136,7 +135,7 @@ struct chaos_execution {
 struct chaos_record;
 enum err_code chaos_record_read(const struct chaos_config *config,
                                 struct chaos_record **out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* NULL is fine. */
 void chaos_record_destroy(struct chaos_record *record);
 /* NULL: never executed. */

@@ -128,7 +128,7 @@ static void compare_lists(struct audit *audit,
 static json_t *ask(struct audit *audit, const char *verb, json_t *args)
 {
     json_t *answer = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (store_query(audit->reader, verb, args, &answer, &err) != ERR_OK) {
         chaos_violation(audit->report, "%s: %s", verb, err.msg);
         answer = NULL;
@@ -206,8 +206,8 @@ static void audit_points(struct audit *audit, const struct subject *subject, boo
     json_t *args = json_object_with("run", json_text(subject->trial, "run_id"));
     json_put_i64(args, "attempt", subject->attempt);
     AUTO_JSON json_t *keys = ask(audit, "metrics", args);
-    struct points stored = { 0 };
-    struct points printed = { 0 };
+    struct points stored = {};
+    struct points printed = {};
     for (size_t i = 0; i < json_array_size(keys); i++) {
         const char *key = json_text(json_array_get(keys, i), "key");
         if (is_from_lines(audit, key)) {
@@ -451,7 +451,7 @@ static void audit_executions(struct audit *audit)
 static void audit_store(struct audit *audit)
 {
     AUTO_STRBUF struct strbuf findings = STRBUF_INIT(FINDINGS_BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     if (store_audit(audit->reader, &findings, &err) != ERR_OK) {
         chaos_violation(audit->report, "store: %s", err.msg);
     }
@@ -467,7 +467,7 @@ static void audit_store(struct audit *audit)
 void chaos_audit(const struct chaos_config *config, struct chaos_report *report)
 {
     struct audit audit = { .config = config, .report = report };
-    struct err err = { 0 };
+    struct err err = {};
     map_str_init(&audit.cells);
     map_str_init(&audit.names);
     if (chaos_record_read(config, &audit.record, &err) != ERR_OK

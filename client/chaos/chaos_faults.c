@@ -175,7 +175,7 @@ static void strike_partition(struct chaos_cluster *self, struct chaos_proc *proc
 
 static void strike_fill(struct chaos_cluster *self)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int64_t for_ms = draw_ms(self, FULL_MS_MIN, FULL_MS_MAX);
     tell(self, "fill the disk for %" PRId64 " ms", for_ms);
     if (chaos_ballast_create(self->config->home, &self->ballast, &err) != ERR_OK) {

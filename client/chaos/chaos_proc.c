@@ -82,7 +82,7 @@ enum err_code chaos_spawn(const struct chaos_config *config,
     AUTO_FREE char *error = mem_printf("%s/%s.err", config->folder, name);
     AUTO_FREE char *mark = mark_of(config);
     AUTO_STRBUF struct strbuf block = STRBUF_INIT(ENVIRON_BYTES_MAX);
-    AUTO_VEC VEC(char *) envp = { 0 };
+    AUTO_VEC VEC(char *) envp = {};
     clean_environ(&block);
     strbuf_add(&block, mark, strlen(mark) + 1);
     for (size_t at = 0; at < block.len; at += strlen(block.ptr + at) + 1) {

@@ -113,10 +113,9 @@ static void link_close(struct link *link, bool reset)
     side_close(&link->sides[SIDE_COORDINATOR], reset);
 }
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *handle, size_t, uv_buf_t *buf)
 {
     struct side *side = container_of((uv_tcp_t *)handle, struct side, tcp);
-    UNUSED(suggested);
     *buf = uv_buf_init(side->bytes, (unsigned)sizeof side->bytes);
 }
 

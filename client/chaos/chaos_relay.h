@@ -24,7 +24,7 @@ struct chaos_relays;
 enum err_code chaos_relays_create(uint16_t port,
                                   size_t len,
                                   struct chaos_relays **out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* Ends all connections. NULL is fine. */
 void chaos_relays_destroy(struct chaos_relays *relays);
 /* Where relay `i` listens. */

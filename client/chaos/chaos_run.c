@@ -90,7 +90,7 @@ static enum err_code start_agent(struct chaos_cluster *self, size_t i, struct er
 static void start_again(struct chaos_cluster *self, size_t i)
 {
     struct chaos_proc *proc = &self->procs[i];
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = i == CHAOS_COORDINATOR ? start_coordinator(self, &err)
                                                 : start_agent(self, i, &err);
     proc->killed = false;
@@ -147,7 +147,7 @@ static bool look(struct chaos_cluster *self)
                                            "cancelled" };
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *answer = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     json_put_str(args, "sweep", self->report->sweep);
     if ((self->reader == NULL
          && store_reader_open(self->config->home, &self->reader, &err) != ERR_OK)

@@ -69,7 +69,7 @@ static enum err_code record_open(int *fd_out, struct err *err)
 static void record_line(const struct recorder *self, char kind, struct str text)
 {
     AUTO_STRBUF struct strbuf line = STRBUF_INIT(LINE_BYTES_MAX + READ_BYTES);
-    struct err err = { 0 };
+    struct err err = {};
     strbuf_addc(&line, kind);
     strbuf_addc(&line, ' ');
     strbuf_add_str(&line, text);
@@ -83,7 +83,7 @@ static void record_start(const struct recorder *self)
 {
     AUTO_STRBUF struct strbuf params = STRBUF_INIT(LINE_BYTES_MAX);
     AUTO_JSON json_t *value = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     record_line(self, 'S', STR_LIT(""));
     if (fsx_read_file(environ_or("WINNOW_PARAMS", ""), &params, &err) == ERR_OK
         && json_parse(strbuf_cstr(&params), params.len, &value, &err) == ERR_OK) {
@@ -96,7 +96,7 @@ static void record_start(const struct recorder *self)
 static void pass_lines(struct recorder *self, size_t stream, bool ended)
 {
     struct strbuf *buf = &self->lines[stream];
-    struct err err = { 0 };
+    struct err err = {};
     while (buf->len > 0) {
         size_t len = str_chr(strbuf_str(buf), '\n');
         bool whole = len < buf->len;
@@ -187,7 +187,7 @@ static void make_environ(const char *outputs, struct words *words)
 static int start(char **argv, const int ends[STREAMS], pid_t *pid_out)
 {
     AUTO_FREE char *outputs = trial_env_outputs(ends[0], ends[1]);
-    struct words words = { 0 };
+    struct words words = {};
     char *const *envp = NULL;
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attr;

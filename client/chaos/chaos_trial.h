@@ -14,6 +14,6 @@
 /* Runs argv (ends in NULL) and gives its exit status as a shell would. ERR_USAGE: there
  * is no command, or this is not a chaos run. */
 enum err_code
-chaos_trial_run(char **argv, warn_fn *warn, int *status_out, struct err *err) MUST_USE;
+chaos_trial_run(char **argv, warn_fn *warn, int *status_out, struct err *err);
 
 #endif

@@ -21,7 +21,7 @@
 #define HEAD           "# " TITLE
 #define FILE_BYTES_MAX ((size_t)16 * 1024)
 #define PING_MS        2000
-/* Earlier releases wrote no such line. */
+/* Without it, 0.7.0 takes the file for one of a home on that host's local disk. */
 #define CURRENT "# agents follow this file when the coordinator moves\n"
 
 enum err_code access_key(const char *home, char **path_out, struct err *err)
@@ -41,7 +41,7 @@ static char *endpoint_in(const char *path)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
     struct stat status;
-    struct err err = { 0 };
+    struct err err = {};
     if (lstat(path, &status) != 0 || !S_ISREG(status.st_mode)
         || status.st_uid != geteuid() || secret_file_read(path, &text, &err) != ERR_OK
         || !str_starts(strbuf_str(&text), STR_LIT(HEAD))) {
@@ -106,7 +106,8 @@ static bool is_used_by_another(const char *path, const char *key_path)
     AUTO_FREE char *endpoint = endpoint_in(path);
     struct client_config config = { .endpoint = endpoint,
                                     .key_file = path,
-                                    .timeout_ms = PING_MS };
+                                    .timeout_ms = PING_MS,
+                                    .accepts_any_version = true };
     struct client *client = NULL;
     bool used = endpoint != NULL && !has_key(path, key_path)
                 && client_open(&config, &client, NULL) == ERR_OK;
@@ -166,21 +167,6 @@ char *access_listen(const struct access_share *share)
     AUTO_FREE char *before = endpoint_in(has_key(path, share->key_path) ? path : own);
     const char *port = before != NULL ? strrchr(before, ':') : NULL;
     return port != NULL ? mem_printf("tcp://*%s", port) : mem_strdup(ACCESS_LISTEN_ANY);
-}
-
-char *access_old_host(const char *dir)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
-    AUTO_FREE char *path = fsx_path_join(dir, ACCESS_FILE);
-    AUTO_FREE char *endpoint = endpoint_in(path);
-    const char *port = endpoint != NULL ? strrchr(endpoint, ':') : NULL;
-    if (port == NULL || port < endpoint + strlen("tcp://")
-        || fsx_read_file(path, &text, NULL) != ERR_OK
-        || strstr(strbuf_cstr(&text), CURRENT) != NULL) {
-        return NULL;
-    }
-    const char *host = endpoint + strlen("tcp://");
-    return mem_strndup(host, (size_t)(port - host));
 }
 
 bool access_find(struct access *out)

@@ -41,9 +41,8 @@ static void on_closed(uv_handle_t *handle)
     mem_free(watch);
 }
 
-static void after_read(uv_work_t *work, int status)
+static void after_read(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct access_watch *watch = container_of(work, struct access_watch, work);
     if (watch->is_readable && !watch->closing) {
         watch->config.read(watch->config.ctx,

@@ -5,8 +5,8 @@
  * there", "wrong key" and "no answer" are different news for a person. Does not know:
  * verbs, and how answers are shown.
  *
- * The loop runs only inside the functions below. A ping at opening proves that the
- * other side listens, accepts our key and speaks our protocol. */
+ * The loop runs only inside the functions below. A request at opening proves that the
+ * other side listens, accepts our key and is recent enough. */
 #include "client/connection/client.h"
 
 #include <signal.h>
@@ -21,6 +21,7 @@
 #include "coordinator/peers/peers.h"
 #include "proto/codec.h"
 #include "proto/keys.h"
+#include "proto/peer_version.h"
 #include "proto/transport.h"
 #include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
@@ -65,7 +66,7 @@ static void finish(struct client *client, enum err_code code, const char *text)
     if (client->waiting) {
         client->waiting = false;
         client->code = code;
-        err_set(&client->err, code, "%s", text);
+        (void)err_set(&client->err, code, "%s", text);
         uv_stop(&client->loop);
     }
 }
@@ -89,14 +90,11 @@ static void on_reply(struct client *client, const Winnow__Reply *reply)
     }
 }
 
-static void
-on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id)
+static void on_recv(void *ctx, uint64_t, const uint8_t *data, size_t len, const char *)
 {
     struct client *client = ctx;
     struct codec_message msg;
-    struct err err = { 0 };
-    UNUSED(peer);
-    UNUSED(user_id);
+    struct err err = {};
     enum err_code code = codec_decode(client->decoder, data, len, &msg, &err);
     if (code != ERR_OK) {
         finish(client, code, err.msg);
@@ -134,10 +132,9 @@ static void on_peer_up(void *ctx, uint64_t peer)
     }
 }
 
-static void on_peer_down(void *ctx, uint64_t peer)
+static void on_peer_down(void *ctx, uint64_t)
 {
     struct client *client = ctx;
-    UNUSED(peer);
     client->peer = 0;
     client->is_lost = true;
     finish(client, ERR_CLOSED, "the coordinator disconnected before it responded");
@@ -200,18 +197,7 @@ request_pack(struct client *client, const struct words *words, struct err *err)
     return codec_pack(&env, &client->frame, &client->frame_len, err);
 }
 
-/* Whether the coordinator does not know what was asked. People do not write requests,
- * so its program is older than this one. */
-static bool is_unheard(enum err_code code, const char *text)
-{
-    return (code == ERR_UNSUPPORTED && strstr(text, "unknown verb") != NULL)
-           || (code == ERR_USAGE && strstr(text, "unknown argument") != NULL);
-}
-
-static void on_transport_closed(void *ctx)
-{
-    UNUSED(ctx);
-}
+static void on_transport_closed(void *) {}
 
 /* Unlike ZeroMQ, a local socket does not reconnect by itself. */
 static enum err_code reconnect(struct client *client, struct err *err)
@@ -244,7 +230,7 @@ static enum err_code client_wait(struct client *client, struct err *err)
     pthread_sigmask(SIG_BLOCK, &broken_pipe, &before);
     client->waiting = true;
     client->was_missed = false;
-    client->err = (struct err){ 0 };
+    client->err = (struct err){};
     uv_update_time(&client->loop);
     uv_timer_start(&client->timer, on_timeout, (uint64_t)client->timeout_ms, 0);
     if (client->peer != 0 && client->frame != NULL) {
@@ -257,16 +243,10 @@ static enum err_code client_wait(struct client *client, struct err *err)
     }
     uv_timer_stop(&client->timer);
     if (client->code != ERR_OK) {
-        IGNORE_ERR(sigtimedwait(&broken_pipe, NULL, &(struct timespec){ 0 }),
+        IGNORE_ERR(sigtimedwait(&broken_pipe, NULL, &(struct timespec){}),
                    "most have none");
     }
     pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (is_unheard(client->code, client->err.msg)) {
-        return err_set(err, ERR_UNSUPPORTED,
-                       "the coordinator runs an older winnow that does not support "
-                       "this request; upgrade it: %s",
-                       client->err.msg);
-    }
     if (client->code != ERR_OK) {
         return err_set(err, client->code, "%s", client->err.msg);
     }
@@ -389,7 +369,7 @@ enum err_code client_transport(struct uv_loop_s *loop,
         .loop = loop, .name = address->socket_name, .cb = config.cb, .ctx = config.ctx
     };
     struct keys_agent keys;
-    struct err unused = { 0 };
+    struct err unused = {};
     if (local.name != NULL && transport_unix_connect(&local, out, &unused) == ERR_OK) {
         return ERR_OK;
     }
@@ -427,10 +407,11 @@ connect_as_account(struct client *client, const char *home, struct err *err)
         return ERR_OK;
     }
     AUTO_FREE char *owner_name = user_name(owner);
-    err_set(err, ERR_DENIED,
-            "the home '%s' belongs to user %s, and no coordinator with users runs "
-            "there: ask for a key (winnow keygen NAME), then use --connect and --key",
-            home, owner_name);
+    (void)err_set(
+        err, ERR_DENIED,
+        "the home '%s' belongs to user %s, and no coordinator with users runs "
+        "there: ask for a key (winnow keygen NAME), then use --connect and --key",
+        home, owner_name);
     return owner_explain(home, HOME_NAMES, ERR_DENIED, err);
 }
 
@@ -461,17 +442,21 @@ static bool has_left(const struct client *client, const char *home)
 }
 
 /* ZeroMQ would keep connecting to a coordinator that has exited since it was found. */
-static enum err_code ping(struct client *client, const char *home, struct err *err)
+static enum err_code greet(struct client *client,
+                           const struct client_config *config,
+                           json_t **out,
+                           struct err *err)
 {
+    const char *verb = config->accepts_any_version ? "ping" : "version";
     int64_t total_ms = client->timeout_ms;
     bool is_watched = client->address.endpoint != NULL && total_ms > 2 * RECHECK_MS;
     client->timeout_ms = is_watched ? RECHECK_MS : total_ms;
-    enum err_code code = client_request(client, "ping", NULL, NULL, err);
+    enum err_code code = client_request(client, verb, NULL, out, err);
     for (int64_t ms = RECHECK_MS; is_watched && code == ERR_TIMEOUT && ms < total_ms;
          ms += RECHECK_MS) {
-        code = has_left(client, home)
+        code = has_left(client, config->home)
                    ? err_set(err, ERR_CLOSED, "the coordinator has exited")
-                   : client_keep_waiting(client, NULL, err);
+                   : client_keep_waiting(client, out, err);
     }
     return code == ERR_TIMEOUT
                ? err_set(err, code, "no response from the coordinator within %lld ms",
@@ -502,13 +487,18 @@ static enum err_code client_start(const struct client_config *config,
     ASSERT(rc == 0);
     client->interrupt.data = client;
     client->address = address;
+    AUTO_JSON json_t *version = nullptr;
     enum err_code code = client_connect(client, config, err);
     if (code == ERR_OK) {
-        code = ping(client, config->home, err);
+        code = greet(client, config, &version, err);
         if (code != ERR_OK && err != NULL
             && strstr(err->msg, client->endpoint) == NULL) {
-            err_wrap(err, "cannot reach the coordinator at '%s'", client->endpoint);
+            (void)err_wrap(err, "cannot reach the coordinator at '%s'",
+                           client->endpoint);
         }
+    }
+    if (code == ERR_OK && !config->accepts_any_version) {
+        code = coordinator_check_version(version, err);
     }
     if (code != ERR_OK) {
         client_close(client);
@@ -523,8 +513,8 @@ enum err_code
 client_open(const struct client_config *config, struct client **out, struct err *err)
 {
     if (config->endpoint != NULL) {
-        return client_start(config, (struct control_address){ 0 }, config->connect_ms,
-                            out, err);
+        return client_start(config, (struct control_address){}, config->connect_ms, out,
+                            err);
     }
     ASSERT(config->home != NULL);
     activity++;
@@ -539,7 +529,7 @@ client_open(const struct client_config *config, struct client **out, struct err 
     code = client_start(&found, address,
                         address.expired ? EXPIRED_CONNECT_MS : config->connect_ms, out,
                         err);
-    if (code != ERR_OK && address.expired) {
+    if (code != ERR_OK && code != ERR_VERSION && address.expired) {
         code =
             err_set(err, ERR_CLOSED, "no coordinator is running in '%s'", config->home);
     }

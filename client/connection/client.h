@@ -25,16 +25,19 @@ struct client_config {
     const struct keys_agent *keys; /* in place of key_file; borrowed for the call */
     int64_t timeout_ms;            /* of connecting, and of each request; 0: 10 s */
     int64_t connect_ms; /* in place of timeout_ms for connecting; 0: the same */
+    /* Only to see who is there, or to join: a join token may not ask for the version.
+     */
+    bool accepts_any_version;
 };
 
 /* Connects.
  *   ERR_CLOSED   nobody is there (no socket, connection refused)
  *   ERR_DENIED   the key is wrong or unknown there; a bad key file
  *   ERR_INVALID  malformed endpoint, not a coordinator, or only one side uses keys
+ *   ERR_VERSION  the coordinator is too old; the message has the steps
  *   ERR_TIMEOUT  no answer in time */
-enum err_code client_open(const struct client_config *config,
-                          struct client **out,
-                          struct err *err) MUST_USE;
+enum err_code
+client_open(const struct client_config *config, struct client **out, struct err *err);
 
 /* Asks. args: a JSON object (borrowed), NULL for {}. *result_out (may be NULL) gets the
  * answer, a new reference. Errors of the verb come with the coordinator's code and
@@ -45,14 +48,14 @@ enum err_code client_request(struct client *client,
                              const char *verb,
                              const json_t *args,
                              json_t **result_out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* As client_request for a verb that answers with bytes: they are appended to out. */
 enum err_code client_request_bytes(struct client *client,
                                    const char *verb,
                                    const json_t *args,
                                    struct strbuf *out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* The same with a piece of a file, for verbs that take one. */
 enum err_code client_send_piece(struct client *client,
@@ -60,12 +63,11 @@ enum err_code client_send_piece(struct client *client,
                                 const json_t *args,
                                 struct str piece,
                                 json_t **result_out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* After ERR_TIMEOUT or an interruption: waits for the same response once more. */
-enum err_code client_keep_waiting(struct client *client,
-                                  json_t **result_out,
-                                  struct err *err) MUST_USE;
+enum err_code
+client_keep_waiting(struct client *client, json_t **result_out, struct err *err);
 
 /* Whether the request that has just failed was certainly not carried out. */
 bool client_was_missed(const struct client *client);
@@ -83,7 +85,7 @@ enum err_code client_transport(struct uv_loop_s *loop,
                                const struct control_address *address,
                                struct transport_zmq_config config,
                                struct transport **out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* NULL is fine. */
 void client_close(struct client *client);

@@ -33,17 +33,14 @@ char *access_own_file(const struct access_share *share) MUST_USE;
 enum err_code access_write(const struct access_share *share,
                            const char *endpoint,
                            bool replace,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* The path of the key that all users of the access file share; created if missing.
  * Owned. */
-enum err_code access_key(const char *home, char **path_out, struct err *err) MUST_USE;
+enum err_code access_key(const char *home, char **path_out, struct err *err);
 /* Where the coordinator listens: at the port it had before, so that agents with a fixed
  * address find it again; else at ACCESS_LISTEN_ANY. Owned. */
 #define ACCESS_LISTEN_ANY "tcp://*:*"
 char *access_listen(const struct access_share *share) MUST_USE;
-/* The host (owned) of a coordinator of an earlier release that shared `dir`; NULL: none
- * did, or a current one has since. */
-char *access_old_host(const char *dir) MUST_USE;
 
 struct access {
     char *endpoint; /* owned */
@@ -56,7 +53,7 @@ bool access_read(const char *path, struct access *out);
 enum err_code access_save(const char *path,
                           const char *endpoint,
                           const struct keys_agent *keys,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Searches the working directory and its parents. False as for access_read. */
 bool access_find(struct access *out);
@@ -87,23 +84,16 @@ void access_watch_close(struct access_watch *watch);
 
 /* ---- default_home.c: the home that commands use when none is given: `./.winnow`.
  *
- * For a working directory on a network file system, earlier releases put the home on
- * the local disk of the machine where the command ran. Such a home is still used on
- * that machine until `winnow move-home` moves it. */
+ * For a working directory on a network file system, 0.1.0 put the home on the local
+ * disk of the machine where the command ran. `winnow move-home` moves it from there. */
 
 #define DEFAULT_HOME "./.winnow"
-/* Names the host whose local disk has the directory's home. */
-#define DEFAULT_HOME_POINTER DEFAULT_HOME "/home-on-host"
 
-/* All are borrowed for as long as the process lives. */
+/* Always the same pointer, which tells it from an explicit `--home ./.winnow`. */
 const char *default_home(void);
-/* The home of an earlier release on this machine; NULL: there is none. It is the one in
- * use unless DEFAULT_HOME has a store as well. */
-const char *default_home_old(void);
-
-/* The other host that has the directory's home on its local disk (owned); NULL: none is
- * known. */
-char *default_home_host(void) MUST_USE;
+/* The home of 0.1.0 on this machine (owned). NULL: there is none, or `home` is not
+ * default_home(), or has a store. */
+char *default_home_old(const char *home) MUST_USE;
 
 /* ---- held_sweeps.c: the sweeps that a command holds (struct ev_hold), for any of its
  * threads. They are also claimed in the home, see store/sweep_marks.h. */
@@ -145,12 +135,12 @@ struct upload_file {
 enum err_code upload_file(const struct where *where,
                           const char *verb,
                           const struct upload_file *file,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* The same for a package in the directory `dir`. */
 enum err_code upload_blob(const struct where *where,
                           const char *dir,
                           const struct blob_hash *hash,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 #endif

@@ -1,23 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* default_home.c – finds the default home, once per process. The location of a home
- * from an earlier release is derived from the path of the working directory. */
+/* default_home.c – finds the default home. The location of a home of 0.1.0
+ * is derived from the path of the working directory. */
 #include "client/connection/connection.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-
-#define POINTER_BYTES_MAX ((size_t)1024)
-
-static struct {
-    const char *home; /* NULL: not looked for yet */
-    const char *network;
-    const char *old;
-} found;
 
 /* Nothing in this program changes the environment after start. */
 static const char *variable(const char *name)
@@ -55,59 +46,17 @@ static char *old_home_of(const char *directory)
                                 directory);
 }
 
-/* Keeps other machines from starting the directory's sweep a second time. */
-static void leave_pointer(void)
-{
-    struct utsname system;
-    if (!fsx_exists(DEFAULT_HOME_POINTER) && uname(&system) == 0
-        && fsx_mkdirs(DEFAULT_HOME, 0700, NULL) == ERR_OK) {
-        IGNORE_ERR(fsx_write_atomic(DEFAULT_HOME_POINTER, system.nodename,
-                                    strlen(system.nodename), 0600, NULL),
-                   "the directory may be read-only");
-    }
-}
-
-static void find(void)
-{
-    AUTO_FREE char *directory = NULL;
-    if (found.home != NULL) {
-        return;
-    }
-    found.home = DEFAULT_HOME;
-    found.network = network_fs_of(".");
-    if (found.network == NULL || fsx_real_path(".", &directory, NULL) != ERR_OK) {
-        return;
-    }
-    found.old = old_home_of(directory);
-    if (found.old != NULL && !fsx_exists(DEFAULT_HOME "/store.db")) {
-        found.home = found.old;
-        leave_pointer();
-    }
-}
-
 const char *default_home(void)
 {
-    find();
-    return found.home;
+    return DEFAULT_HOME;
 }
 
-const char *default_home_old(void)
+char *default_home_old(const char *home)
 {
-    find();
-    return found.old;
-}
-
-char *default_home_host(void)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(POINTER_BYTES_MAX);
-    find();
-    if (found.network == NULL || found.old != NULL
-        || fsx_exists(DEFAULT_HOME "/store.db")) {
-        return NULL;
-    }
-    if (fsx_read_file(DEFAULT_HOME_POINTER, &text, NULL) == ERR_OK) {
-        struct str host = str_trim(strbuf_str(&text));
-        return mem_strndup(host.ptr, host.len);
-    }
-    return access_old_host(".");
+    AUTO_FREE char *directory = nullptr;
+    return home == default_home() && !fsx_exists(DEFAULT_HOME "/store.db")
+                   && network_fs_of(".") != nullptr
+                   && fsx_real_path(".", &directory, nullptr) == ERR_OK
+               ? old_home_of(directory)
+               : nullptr;
 }

@@ -2,6 +2,8 @@
 /* launch_file.c – reads and writes the launch files of a home. */
 #include "client/connection/launch_file.h"
 
+#include <unistd.h>
+
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
@@ -34,7 +36,7 @@ static bool read_file(const char *home, const char *name, struct launch *out)
         && json_object_get(out->json, "directory") == NULL) {
         json_put_str(out->json, "directory", around);
     }
-    struct err err = { 0 };
+    struct err err = {};
     struct json_reader r = json_reader(out->json, &err);
     out->sweep_id = json_read_str(&r, "sweep_id");
     out->sweep_name = json_read_str(&r, "sweep_name");
@@ -63,26 +65,26 @@ static bool read_file(const char *home, const char *name, struct launch *out)
     return r.code == ERR_OK;
 }
 
-/* Jobs of an earlier release may still read and write the old file. */
-static char *state_file(const char *home, const char *id)
+static bool read_old_file(const char *home, const char *id, struct launch *out)
 {
-    AUTO_LAUNCH struct launch old = { .json = NULL };
-    return id == NULL
-                   || (read_file(home, OLD_FILE, &old) && strcmp(old.sweep_id, id) == 0)
-               ? mem_strdup(OLD_FILE)
-               : fsx_path_join(STATES_DIR, id);
+    if (read_file(home, OLD_FILE, out) && strcmp(out->sweep_id, id) != 0) {
+        launch_fini(out);
+    }
+    return out->sweep_id != nullptr;
 }
 
 bool launch_read(const char *home, const char *id, struct launch *out)
 {
-    AUTO_FREE char *name = state_file(home, id);
     *out = (struct launch){ .json = NULL };
-    return !home_is_unadopted_copy(home) && read_file(home, name, out);
+    if (id == nullptr || home_is_unadopted_copy(home)) {
+        return false;
+    }
+    AUTO_FREE char *name = fsx_path_join(STATES_DIR, id);
+    return read_file(home, name, out) || read_old_file(home, id, out);
 }
 
-static void add_id(void *ids, const char *dir, const char *name)
+static void add_id(void *ids, const char *, const char *name)
 {
-    UNUSED(dir);
     json_push(ids, json_utf8(name));
 }
 
@@ -92,7 +94,7 @@ json_t *launch_ids(const char *home)
     AUTO_FREE char *dir = fsx_path_join(home, STATES_DIR);
     json_t *ids = json_array();
     IGNORE_ERR(directory_each(dir, add_id, ids, NULL), "then it has none");
-    if (launch_read(home, NULL, &old)) {
+    if (read_file(home, OLD_FILE, &old)) {
         json_push(ids, json_string(old.sweep_id));
     }
     return ids;
@@ -147,9 +149,15 @@ enum err_code
 launch_write(const char *home, const struct launch *launch, struct err *err)
 {
     AUTO_FREE char *dir = fsx_path_join(home, STATES_DIR);
-    AUTO_FREE char *name = state_file(home, launch->sweep_id);
+    AUTO_FREE char *name = fsx_path_join(STATES_DIR, launch->sweep_id);
+    AUTO_FREE char *old_path = fsx_path_join(home, OLD_FILE);
+    AUTO_LAUNCH struct launch old = {};
     enum err_code code = fsx_mkdirs(dir, 0700, err);
-    return code == ERR_OK ? write_file(home, name, launch, err) : code;
+    code = code == ERR_OK ? write_file(home, name, launch, err) : code;
+    if (code == ERR_OK && read_old_file(home, launch->sweep_id, &old)) {
+        unlink(old_path);
+    }
+    return code;
 }
 
 enum err_code launch_record(const char *home,
@@ -213,11 +221,10 @@ struct copy {
     struct err *err;
 };
 
-static void copy_launch(void *ctx, const char *dir, const char *sweep_id)
+static void copy_launch(void *ctx, const char *, const char *sweep_id)
 {
     struct copy *copy = ctx;
     AUTO_LAUNCH struct launch launch;
-    UNUSED(dir);
     if (launch_read_sweep(copy->home, sweep_id, &launch) && copy->code == ERR_OK) {
         AUTO_FREE char *name = fsx_path_join(SWEEPS_DIR, sweep_id);
         copy->code = write_file(copy->to, name, &launch, copy->err);

@@ -4,7 +4,8 @@
  *
  *   HOME/launches/SWEEP_ID    the sweep's place: the launch it was last part of
  *   HOME/launch.d/ID          a launch, with the state of its jobs
- *   HOME/launch.json          the same for the only launch of an earlier release */
+ *   HOME/launch.json          the only launch of an earlier release, until launch_write
+ *                             moves it to launch.d */
 #ifndef CLIENT_CONNECTION_LAUNCH_FILE_H
 #define CLIENT_CONNECTION_LAUNCH_FILE_H
 
@@ -37,16 +38,16 @@ struct launch {
     json_t *json;
 };
 
-/* In a job: the id of its launch. Jobs of earlier releases do not have it. */
+/* In a job: the id of its launch. */
 #define LAUNCH_ENV "WINNOW_LAUNCH"
 
-/* False if the home has no launch with that id (NULL: launch.json), or it cannot be
+/* False if the home has no launch with that id (which may be NULL), or it cannot be
  * read. launch_fini in either case. */
 bool launch_read(const char *home, const char *id, struct launch *out);
 /* An array of the ids that launch_read knows. */
 json_t *launch_ids(const char *home) MUST_USE;
 enum err_code
-launch_write(const char *home, const struct launch *launch, struct err *err) MUST_USE;
+launch_write(const char *home, const struct launch *launch, struct err *err);
 
 /* As launch_read, but without the state of jobs. */
 bool launch_read_sweep(const char *home, const char *sweep_id, struct launch *out);
@@ -54,14 +55,14 @@ bool launch_read_sweep(const char *home, const char *sweep_id, struct launch *ou
 enum err_code launch_record(const char *home,
                             const char *sweep_id,
                             const struct launch *launch,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* Stores the place of a sweep that was just submitted or resumed, unless it has ended.
  * `sweep` is the response. Without a sweep_id, the launch is the sweep's own. */
 enum err_code launch_store(const char *home,
                            const struct launch *place,
                            const json_t *sweep,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* The place that where_submit stores for held sweeps; borrowed, or NULL. Set it before
  * other threads submit. */
@@ -72,12 +73,11 @@ const struct launch *held_sweeps_place(const struct held_sweeps *held);
 /* HOME/listen: the TCP address of the last `winnow coordinator`, to which the jobs of
  * its pools keep reporting. The result is owned; NULL: there is none. */
 enum err_code
-launch_record_listen(const char *home, const char *endpoint, struct err *err) MUST_USE;
+launch_record_listen(const char *home, const char *endpoint, struct err *err);
 char *launch_read_listen(const char *home) MUST_USE;
 
 /* Gives a backup the launches of the home's sweeps, without the home's own jobs. */
-enum err_code
-launch_copy_all(const char *home, const char *to, struct err *err) MUST_USE;
+enum err_code launch_copy_all(const char *home, const char *to, struct err *err);
 
 /* The command line that continues that sweep of a detached launch; owned. */
 char *launch_resume_command(const struct launch *launch,

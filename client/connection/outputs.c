@@ -32,7 +32,7 @@ static enum err_code
 stage_file(const struct where *where, const json_t *file, struct err *err)
 {
     for (bool whole = false; !whole;) {
-        struct err why = { 0 };
+        struct err why = {};
         enum err_code code = stage_some(where, file, &whole, &why);
         if (code == ERR_LOCKED) {
             clock_sleep_ms(LOCKED_POLL_MS);

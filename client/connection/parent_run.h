@@ -17,6 +17,6 @@ struct parent_run {
 enum err_code parent_run_create(const struct where *where,
                                 const struct parent_run *run,
                                 char **id_out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 #endif

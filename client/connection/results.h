@@ -33,7 +33,7 @@ enum err_code where_outputs(const struct where *where,
                             const char *sweep,
                             bool stage,
                             json_t **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- run_origins.c: finds the sweeps that the runs in a table belong to, for those
  * runs that exist in the home. */
@@ -43,7 +43,7 @@ enum err_code run_origins_metric(struct look *look,
                                  const char *sweep,
                                  json_t *known,
                                  const char **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* Looks up the runs named by the field `member` of the rows. *out maps the id of each
  * that is a trial in this home to {"sweep": id, "metric": its objective}. */
@@ -51,7 +51,7 @@ enum err_code run_origins_find(struct look *look,
                                const json_t *rows,
                                const char *member,
                                json_t **out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* Of a response of `show`. Borrowed; NULL if the trial has not run. */
 const json_t *trial_last_attempt(const json_t *trial);
@@ -88,7 +88,7 @@ void run_tree_fini(struct run_tree *tree);
 /* The next page of rows; ctx: struct run_tree. Names are indented; a run with children
  * has `children`, their number, and a sweep the value of its `best` trial. */
 enum err_code
-run_tree_next(void *ctx, json_t **rows_out, bool *more_out, struct err *err) MUST_USE;
+run_tree_next(void *ctx, json_t **rows_out, bool *more_out, struct err *err);
 
 /* The run with its name indented, and with .1 if it is the first of several. */
 json_t *run_tree_indented(json_t *run, size_t depth);

@@ -3,6 +3,7 @@
 #include "client/connection/results.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 
 /* Page size, both for queries and for the rows returned. */
 #define PAGE_ROWS 200
@@ -77,9 +78,8 @@ json_t *run_tree_indented(json_t *run, size_t depth)
     const char *plain = json_text(run, "name");
     bool needs_suffix =
         json_int(run, "repeat") == 1 && !str_ends(str_from(plain), STR_LIT(".1"));
-    AUTO_FREE char *name =
-        mem_printf("%*s%s%s", (int)(2 * (depth > INDENT_MAX ? INDENT_MAX : depth)), "",
-                   plain, needs_suffix ? ".1" : "");
+    AUTO_FREE char *name = mem_printf("%*s%s%s", (int)(2 * (MIN_OF(INDENT_MAX, depth))),
+                                      "", plain, needs_suffix ? ".1" : "");
     json_t *copy = json_copy(run);
     json_put_str(copy, "name", name);
     return copy;

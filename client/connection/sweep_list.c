@@ -26,8 +26,7 @@ static void warn_of_failed_seed(struct look *look, const json_t *sweep, warn_fn 
     }
 }
 
-/* Only a cell without `space` finishes after a failed first run, and its repeats keep
- * their files. Other repeats do not keep those of `keep_files`. */
+/* Only a cell without `space` finishes after a failed first run. */
 static void
 use_stand_ins(struct look *look, const json_t *items, bool is_best, warn_fn *warn)
 {
@@ -124,7 +123,7 @@ enum err_code sweep_list_runs(
         json_t *cell = json_array_get(cells, i);
         AUTO_FREE char *best = mem_printf("%s/best", json_text(cell, "id"));
         AUTO_JSON json_t *found = NULL;
-        struct err missing = { 0 };
+        struct err missing = {};
         if (look_ask(look, "resolve", "ref", best, &found, &missing) == ERR_OK) {
             json_copy_member(found, "run_id", cell, "id");
             json_push(*out, json_incref(cell));

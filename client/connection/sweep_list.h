@@ -14,11 +14,8 @@ json_t *sweep_list(struct look *look, const char *ref) MUST_USE;
  * reported to `warn` and left out; it is an error if none remains. A best trial whose
  * first seed failed gives a finished repeat. Also warns of trials whose own seed was
  * removed. */
-enum err_code sweep_list_runs(struct look *look,
-                              const char *ref,
-                              warn_fn *warn,
-                              json_t **out,
-                              struct err *err) MUST_USE;
+enum err_code sweep_list_runs(
+    struct look *look, const char *ref, warn_fn *warn, json_t **out, struct err *err);
 /* Warns if the sweep continues an Optuna study whose best trial may be an earlier one.
  */
 void sweep_warn_of_study(struct look *look, const char *sweep, warn_fn *warn);

@@ -47,6 +47,7 @@
 
 struct look {
     bool is_shared;         /* opened by a shared home, whose coordinator may move */
+    struct mono opened;     /* when the reader or client was */
     struct mono next_check; /* whether the reader is outdated */
     uint64_t activity;      /* client_activity at the last check */
     const char *home;       /* borrowed */
@@ -59,43 +60,21 @@ struct look {
     void *ctx;
 };
 
-/* ERR_STATE: the directory's sweeps are in a home that this machine cannot open. */
-static enum err_code check_other_host(const struct where *where, struct err *err)
+/* A new home would run the directory's sweeps a second time. */
+static enum err_code check_old_home(const struct where *where, struct err *err)
 {
-    AUTO_FREE char *host = where->home == default_home() ? default_home_host() : NULL;
-    return host == NULL
+    AUTO_FREE char *old = default_home_old(where->home);
+    return old == nullptr
                ? ERR_OK
                : err_set(err, ERR_STATE,
-                         "this directory's sweeps are on the local disk of host %s: "
-                         "run winnow move-home in this directory on that host, or pass "
-                         "--home .winnow to start over without them",
-                         host);
-}
-
-static void warn_of_second_home(const struct where *where)
-{
-    static bool warned; /* a command checks its home several times */
-    const char *old = where->home == default_home() ? default_home_old() : NULL;
-    if (old != NULL && old != where->home && !warned && where->warn != NULL) {
-        warned = true;
-        where->warn(
-            "an earlier release left other sweeps of this directory on this machine: "
-            "see winnow ls --home %s",
-            old);
-    }
+                         "winnow 0.1.0 left this directory's sweeps on this machine's "
+                         "disk: run winnow move-home, which moves them here from '%s'",
+                         old);
 }
 
 enum err_code where_prepare_home(const struct where *where, struct err *err)
 {
-    const char *old = where->home == default_home() ? default_home_old() : NULL;
-    if (old != NULL && old == where->home && where->warn != NULL) {
-        where->warn(
-            "the home '%s' is on this machine's disk; winnow move-home makes it "
-            "available to other machines",
-            old);
-    }
-    warn_of_second_home(where);
-    enum err_code code = check_other_host(where, err);
+    enum err_code code = check_old_home(where, err);
     return code == ERR_OK ? home_check_owner(where->home, err) : code;
 }
 
@@ -109,10 +88,10 @@ home_lets(const struct where *where, const char *name, int how, struct err *err)
         return ERR_OK;
     }
     AUTO_FREE char *owner = user_name(home.st_uid);
-    err_set(err, ERR_DENIED,
-            "the home '%s' belongs to user %s: ask for a key (winnow keygen "
-            "NAME), then use --connect and --key",
-            where->home, owner);
+    (void)err_set(err, ERR_DENIED,
+                  "the home '%s' belongs to user %s: ask for a key (winnow keygen "
+                  "NAME), then use --connect and --key",
+                  where->home, owner);
     return owner_explain(where->home, HOME_NAMES, ERR_DENIED, err);
 }
 
@@ -123,11 +102,10 @@ enum err_code where_check_home(const struct where *where, struct err *err)
     }
     AUTO_FREE char *db = fsx_path_join(where->home, "store.db");
     enum err_code code = home_lets(where, "store.db", R_OK, err);
-    warn_of_second_home(where);
     if (code != ERR_OK || fsx_exists(db) || home_is_shared(where->home)) {
         return code;
     }
-    if (check_other_host(where, err) != ERR_OK) {
+    if (check_old_home(where, err) != ERR_OK) {
         return ERR_STATE;
     }
     return err_set(err, ERR_NOTFOUND,
@@ -190,6 +168,7 @@ static enum err_code reopen_home(struct look *look, struct err *err)
         look->reader = fresh.reader;
         look->client = fresh.client;
         look->is_shared = fresh.is_shared;
+        look->opened = clock_mono();
         look->next_check = fresh.next_check;
         look->activity = fresh.activity;
     }
@@ -212,6 +191,7 @@ enum err_code look_open(const struct where *where, struct look **out, struct err
 {
     struct look *look = mem_alloc(sizeof *look);
     look->home = where->home;
+    look->opened = clock_mono();
     look->source.home = where->home;
     enum err_code code = ERR_OK;
     if (where->connect != NULL) {
@@ -243,6 +223,24 @@ enum err_code look_home_id(struct look *look, char **out, struct err *err)
     return ERR_OK;
 }
 
+enum err_code look_stamp(struct look *look, char **out, struct err *err)
+{
+    AUTO_JSON json_t *response = nullptr;
+    int64_t version = 0;
+    enum err_code code = is_outdated(look) ? reopen_home(look, err) : ERR_OK;
+    if (code == ERR_OK && look->client != nullptr) {
+        code = client_request(look->client, "ping", nullptr, &response, err);
+        version = json_int(response, "commits");
+    } else if (code == ERR_OK) {
+        code = store_reader_data_version(look->reader, &version, err);
+    }
+    if (code == ERR_OK) {
+        *out = mem_printf("%lld %lld %d", (long long)look->opened.ns,
+                          (long long)version, look_is_held(look));
+    }
+    return code;
+}
+
 void look_keep_spelling(struct look *look)
 {
     look->keeps_spelling = true;
@@ -267,17 +265,9 @@ static enum err_code query_once(struct look *look,
     if (!look->keeps_spelling || args == NULL) {
         return send_query(look, verb, args, out, err);
     }
-    struct err problem = { 0 };
     AUTO_JSON json_t *extended = json_deep_copy(args);
     json_put_bool(extended, "as_typed", true);
-    enum err_code code = send_query(look, verb, extended, out, &problem);
-    if (code == ERR_UNSUPPORTED) {
-        /* An older coordinator does not know the argument, or else the verb. */
-        code = send_query(look, verb, args, out, err);
-        look->keeps_spelling = code != ERR_OK;
-        return code;
-    }
-    return code == ERR_OK ? ERR_OK : err_set(err, code, "%s", problem.msg);
+    return send_query(look, verb, extended, out, err);
 }
 
 enum err_code look_query(struct look *look,
@@ -526,7 +516,7 @@ static enum err_code dispatch_once(const struct where *where,
         return code;
     }
     struct client *client = NULL;
-    struct err why = { 0 };
+    struct err why = {};
     code = where_open_client(where, &client, &why);
     bool is_absent = code == ERR_CLOSED;
     if (code == ERR_OK) {

@@ -31,7 +31,7 @@ struct where {
 /* For commands that may create the home. Prints where it is if that is unexpected, and
  * refuses (ERR_STATE) to create a second one for a directory whose home is on another
  * host. */
-enum err_code where_prepare_home(const struct where *where, struct err *err) MUST_USE;
+enum err_code where_prepare_home(const struct where *where, struct err *err);
 
 /* Carries out a request of core/requests.def. A query reads the home's store, or goes
  * to the coordinator. Any other request goes to the running coordinator, or else to its
@@ -40,22 +40,24 @@ enum err_code where_call(const struct where *where,
                          const char *verb,
                          const json_t *args,
                          json_t **out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* The same with one string argument. */
 enum err_code where_ask(const struct where *where,
                         const char *verb,
                         const char *arg,
                         const char *value,
                         json_t **out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* Keeps the store or connection open for several queries. ERR_NOTFOUND when the home
  * holds no store. */
 struct look;
-enum err_code
-look_open(const struct where *where, struct look **out, struct err *err) MUST_USE;
+enum err_code look_open(const struct where *where, struct look **out, struct err *err);
 /* 32 digits that name the home; owned. */
-enum err_code look_home_id(struct look *look, char **out, struct err *err) MUST_USE;
+enum err_code look_home_id(struct look *look, char **out, struct err *err);
+/* An owned string that differs from this look's previous one if the store has changed,
+ * or a coordinator has started or exited. */
+enum err_code look_stamp(struct look *look, char **out, struct err *err);
 /* From now on, a parameter whose spelling differs from its canonical text (1.0, 007) is
  * returned as that string. For output that people read or paste into a command. */
 void look_keep_spelling(struct look *look);
@@ -64,40 +66,40 @@ enum err_code look_query(struct look *look,
                          const char *verb,
                          const json_t *args,
                          json_t **out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* The same with one argument, a text. */
 enum err_code look_ask(struct look *look,
                        const char *verb,
                        const char *arg,
                        const char *value,
                        json_t **out,
-                       struct err *err) MUST_USE;
+                       struct err *err);
 /* Asks what only reads of MLflow's interface (core/tracking/endpoints.def); `request`
  * is borrowed. Answers and errors are those of its REST interface. */
 enum err_code look_track(struct look *look,
                          enum endpoint_id id,
                          json_t *request,
                          json_t **out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* Appends the unparsed response to a query, or to a `track` request that only reads. */
 enum err_code look_text(struct look *look,
                         const char *verb,
                         json_t *args,
                         struct strbuf *out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 /* Has look_receive report each chunk. */
 void look_on_received(struct look *look,
                       void (*fn)(void *ctx, size_t bytes),
                       void *ctx);
 /* Writes an artifact's or a package's bytes to fd; ERR_CORRUPT when they are others. */
 enum err_code
-look_receive(struct look *look, const char *hash, int fd, struct err *err) MUST_USE;
+look_receive(struct look *look, const char *hash, int fd, struct err *err);
 /* The same into a file, which is removed after an error. */
 enum err_code look_download(struct look *look,
                             const char *hash,
                             const char *path,
                             mode_t mode,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* Whether some process holds the place, so that what it shows may change. */
 bool look_is_held(const struct look *look);
 /* NULL is fine. */
@@ -107,9 +109,8 @@ void look_cleanup(struct look **look);
 
 struct client;
 /* A connection to the process that holds the place; client_close. */
-enum err_code where_open_client(const struct where *where,
-                                struct client **out,
-                                struct err *err) MUST_USE;
+enum err_code
+where_open_client(const struct where *where, struct client **out, struct err *err);
 
 /* As where_call, for callers that need a running coordinator: ERR_CLOSED without one.
  */
@@ -117,13 +118,13 @@ enum err_code where_request(const struct where *where,
                             const char *verb,
                             const json_t *args,
                             json_t **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* Gives a sweep file to whoever holds the place, which has its project. */
 enum err_code where_submit(const struct where *where,
                            const struct ev_submit *submit,
                            json_t **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* The arguments of that request. */
 json_t *where_submit_args(const struct ev_submit *submit) MUST_USE;
@@ -141,13 +142,12 @@ enum err_code where_steer(const struct where *where,
                           const struct ev_steer *steer,
                           bool *held_out,
                           json_t **out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* The engine reports logged runs and experiments as unknown sweeps. Replaces the
  * message of such an error if `ref` names one, and returns ERR_NOTFOUND. */
-enum err_code where_explain_not_found(const struct where *where,
-                                      const char *ref,
-                                      struct err *err) MUST_USE;
+enum err_code
+where_explain_not_found(const struct where *where, const char *ref, struct err *err);
 
 /* Who runs this program; owned. */
 char *where_user(void) MUST_USE;
@@ -159,7 +159,7 @@ enum err_code where_track(const struct where *where,
                           enum endpoint_id id,
                           json_t *request,
                           json_t **out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* What the engine says of a sweep, or of its trial *trial when that is not NULL (see
  * coordinator/requests/explain.h): whoever holds the place is asked, else the home's
@@ -168,10 +168,10 @@ enum err_code where_explain(const struct where *where,
                             const char *sweep,
                             const uint32_t *trial,
                             json_t **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ERR_NOTFOUND with a proposal when the home holds no store, ERR_DENIED when it is
  * another user's. With `connect`, there is nothing to check. */
-enum err_code where_check_home(const struct where *where, struct err *err) MUST_USE;
+enum err_code where_check_home(const struct where *where, struct err *err);
 
 #endif

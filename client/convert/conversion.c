@@ -132,8 +132,10 @@ void conversion_add_section(struct conversion *c,
 
 void conversion_add_run(struct conversion *c, struct strbuf *fields, struct str source)
 {
-    if (source_uses_gpu(source) && c->request->has_gpu) {
-        strbuf_adds(fields, ", resources: {gpus: 1}");
+    if (source_uses_gpu(source) && c->request->gpus > 0) {
+        strbuf_addf(fields, ", resources: {gpus: %zu}",
+                    command_count_gpus(c->draft.words.ptr, c->draft.words.len,
+                                       c->request->gpus));
     } else if (source_uses_gpu(source)) {
         conversion_warn(c, "run", "trials see no GPU; " NO_GPU_NOTE);
     }

@@ -16,7 +16,7 @@ struct convert_request {
     size_t metrics_len;
     const char *goals[CONVERT_OBJECTIVES_MAX]; /* "min" or "max"; likewise */
     size_t goals_len;
-    bool has_gpu; /* this machine does */
+    size_t gpus; /* of this machine */
 };
 
 /* Describes a file of another tool, as "a W&B sweep configuration"; NULL if the text is
@@ -28,6 +28,6 @@ const char *config_format_name(struct str text);
 enum err_code convert_sweep(const struct convert_request *request,
                             warn_fn *warn,
                             struct strbuf *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

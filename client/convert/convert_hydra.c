@@ -14,14 +14,13 @@
 
 static void hydra_fini(struct hydra *h)
 {
-    hydra_config_fini(&h->config);
+    json_decref(h->multirun);
     hydra_app_fini(&h->app);
-    vec_fini(&h->overrides);
 }
 
 static const char *setting(const struct hydra *h, const char *path)
 {
-    return hydra_config_text(&h->config, hydra_config_get(&h->config, path));
+    return json_str(h->settings, path);
 }
 
 /* Whether the key is `name`, or below it as a setting or a config group. */
@@ -30,22 +29,6 @@ static bool is_below(const char *key, const char *name)
     size_t len = strlen(name);
     return strncmp(key, name, len) == 0 && strchr("./", key[len]) != NULL;
 }
-
-/* Whether the key is one of those parts of Hydra's own config. */
-static bool is_hydra_key(const char *key, const char *parts)
-{
-    struct str rest = str_from(parts);
-    struct str part = { 0 };
-    while (is_below(key, "hydra") && key[5] != '\0'
-           && str_split_next(&rest, ' ', &part)) {
-        if (str_eq(part, str_from_n(key + 6, strcspn(key + 6, "./")))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* ---- the application and its configs ---- */
 
 static void read_app(struct hydra *h)
 {
@@ -67,268 +50,22 @@ static void read_app(struct hydra *h)
     }
 }
 
-/* Whether a config only sets up the multirun. Trials then run without it, and so
- * without the sweeper's plugin. */
-static bool is_only_for_multirun(const struct yaml_node *root)
-{
-    const char *package = root != NULL ? hydra_sweeper_package(root) : NULL;
-    const struct yaml_node *own =
-        package != NULL && package[0] == '\0' ? node_get(root, "hydra") : root;
-    const struct yaml_node *defaults = node_get(root, "defaults");
-    if (package == NULL || strcmp(package, "hydra.sweeper") == 0) {
-        return package != NULL;
-    }
-    bool only = true;
-    for (size_t i = 0; own != root && i < root->len; i++) {
-        only = only
-               && str_list_has(STR_LIT("defaults hydra optimized_metric"), ' ',
-                               root->keys[i]->text);
-    }
-    for (size_t i = 0; i < own->len; i++) {
-        only = only
-               && str_list_has(STR_LIT("defaults mode sweeper sweep launcher"), ' ',
-                               own->keys[i]->text);
-    }
-    for (size_t i = 0; defaults != NULL && i < defaults->len; i++) {
-        const struct yaml_node *entry = defaults->items[i];
-        const char *name = entry->kind == YAML_MAP && entry->len > 0
-                               ? entry->keys[0]->text
-                               : node_text(entry, "");
-        only = only
-               && (strstr(name, "sweeper") != NULL || strstr(name, "launcher") != NULL
-                   || strcmp(name, "_self_") == 0);
-    }
-    return only;
-}
-
-/* Makes the request's file part of the composition. Returns the config group of which
- * it is an option, or NULL. */
-static const char *select_file(struct hydra *h, const char *name)
-{
-    const char *option = text_base_name(name);
-    if (strcmp(name, text_or(h->app.config_name, "")) == 0) {
-        return NULL;
-    }
-    if (option != name) {
-        const char *group =
-            draft_keep(&h->c->draft, "%.*s", (int)(option - name) - 1, name);
-        hydra_config_force(&h->config, group, option);
-        return group;
-    }
-    if (h->app.name_given) {
-        conversion_refuse(h->c, "--config-name",
-                          "it names another config than the file");
-    }
-    h->app.config_name = name;
-    vec_push(&h->app.words, draft_keep(&h->c->draft, "--config-name=%s", name));
-    return NULL;
-}
-
-/* Whether the override selects the request's file, judging by the end of its path. */
-static bool selects_file(struct hydra *h, const struct hydra_override *override)
-{
-    char *AUTO_FREE end =
-        mem_printf("/%s/%s.yaml", override->key, override->value.text);
-    char *AUTO_FREE path = mem_printf("/%s", text_or(h->c->request->path, ""));
-    return str_ends(str_from(path), str_from(end));
-}
-
-/* A file from elsewhere provides the sweep, but winnow cannot make trials use it. */
-static void add_outside_file(struct hydra *h, const struct yaml_node *root)
-{
-    bool used = is_only_for_multirun(root);
-    for (size_t i = 0; i < h->overrides.len; i++) {
-        used = used || selects_file(h, &h->overrides.ptr[i]);
-    }
-    hydra_config_add(&h->config, root);
-    if (!used) {
-        conversion_warn(h->c, "command",
-                        DRAFT_CHECK
-                        "the file's other settings reach the program only if it "
-                        "is the primary config or the command selects it");
-    }
-}
-
-/* Composes the config; h->overrides are those of the command. */
-static void compose(struct hydra *h, const struct yaml_node *root)
-{
-    for (size_t i = 0; i < h->overrides.len; i++) {
-        const struct hydra_override *one = &h->overrides.ptr[i];
-        if (one->value.kind < HYDRA_LIST) {
-            hydra_config_force(&h->config, one->key,
-                               one->prefix[0] == '~' ? "" : one->value.text);
-        }
-    }
-    if (root != NULL) {
-        hydra_app_infer_root(h->c, &h->app);
-    }
-    const char *name = root != NULL ? hydra_app_locate(h->c, &h->app) : NULL;
-    const char *group = name != NULL ? select_file(h, name) : NULL;
-    hydra_config_compose(&h->config);
-    if (group != NULL) {
-        struct hydra_override selection = {
-            .prefix = map_str_has(&h->config.options, str_from(group)) ? "" : "+",
-            .key = group,
-            .value = { .kind = HYDRA_STRING, .text = text_base_name(name) }
-        };
-        selection.text = hydra_text(h->c, &selection.value);
-        vec_push(&h->overrides, selection);
-    } else if (root != NULL && name == NULL) {
-        add_outside_file(h, root);
-    }
-    for (size_t i = 0; i < h->overrides.len; i++) {
-        const struct hydra_override *one = &h->overrides.ptr[i];
-        if (one->prefix[0] != '~' && !hydra_is_sweep(&one->value)) {
-            hydra_config_set(&h->config, one->key, one->text);
-        }
-    }
-}
-
-/* ---- overrides ---- */
-
-/* A later override of a key replaces an earlier one, in its place. */
-static void add_override(struct hydra *h, struct hydra_override override)
-{
-    for (size_t i = 0; i < h->overrides.len; i++) {
-        struct hydra_override *earlier = &h->overrides.ptr[i];
-        if (strcmp(earlier->key, override.key) == 0
-            && (earlier->prefix[0] == '~') == (override.prefix[0] == '~')) {
-            override.prefix =
-                override.prefix[0] != '\0' ? override.prefix : earlier->prefix;
-            *earlier = override;
-            return;
-        }
-    }
-    if (h->overrides.len == COMMAND_WORDS_MAX) {
-        conversion_refuse(h->c, override.key, "there are more than %d overrides",
-                          COMMAND_WORDS_MAX);
-    }
-    vec_push(&h->overrides, override);
-}
-
-static void add_text(struct hydra *h, const char *word)
-{
-    struct hydra_override override;
-    if (hydra_parse_override(h->c, word, &override)) {
-        add_override(h, override);
-    }
-}
-
-static void
-add_param_entry(struct hydra *h, const char *key, const struct yaml_node *node)
-{
-    const char *text = hydra_config_text(&h->config, node);
-    if (text == NULL) {
-        conversion_refuse(h->c, key,
-                          "winnow reads only a string such as 1,2,3 or "
-                          "choice(1, 2, 3), not a YAML %s",
-                          yaml_kind_text(node->kind));
-    } else if (node->text_len == 0 && !node->quoted && key[0] != '~') {
-        conversion_refuse(h->c, key, "it has no value; write null if that is meant");
-    } else if (yaml_scalar_kind(node) == YAML_NULL) {
-        add_text(h, key[0] == '~' ? key : draft_keep(&h->c->draft, "%s=null", key));
-    } else {
-        add_text(h, draft_keep(&h->c->draft, "%s=%.*s", key,
-                               STR_ARG(str_trim(str_from(text)))));
-    }
-}
-
-static void
-add_distribution(struct hydra *h, const char *key, const struct yaml_node *node)
-{
-    struct hydra_override override;
-    if (hydra_parse_override(h->c, draft_keep(&h->c->draft, "%s=", key), &override)) {
-        override.value = hydra_read_distribution(h, override.key, node);
-        add_override(h, override);
-    }
-}
-
-/* Returns the number of entries below `map`. */
-static size_t
-add_entries(struct hydra *h,
-            const char *map,
-            void (*add)(struct hydra *, const char *, const struct yaml_node *))
-{
-    const char *path = NULL;
-    void *node = NULL;
-    size_t len = 0;
-    for (size_t at = 0;
-         !h->c->refused && map_str_next(&h->config.settings, &at, &path, &node);) {
-        if (text_has_head(path, map, '.')) {
-            add(h, path + strlen(map) + 1, node);
-            len++;
-        }
-    }
-    return len;
-}
-
-/* Whether a trial runs without this override of the command. */
-static bool is_dropped(struct hydra *h,
-                       const struct hydra_override *override,
-                       const struct yaml_node *root)
-{
-    if (is_hydra_key(override->key, "sweeper sweep launcher mode")) {
-        return true;
-    }
-    if (is_hydra_key(override->key, "run")) {
-        conversion_warn(h->c, override->key, "replaced by a directory for each trial");
-        return true;
-    }
-    if (override->value.kind != HYDRA_STRING || override->prefix[0] == '~') {
-        return false;
-    }
-    char *AUTO_FREE name = mem_printf("%s/%s", override->key, override->value.text);
-    /* Without the override, the group's default would apply instead. */
-    const char *otherwise = map_str_get(&h->config.options, str_from(override->key));
-    return (otherwise == NULL || str_list_has(STR_LIT("null ~ "), ' ', otherwise))
-           && is_only_for_multirun(
-               selects_file(h, override) ? root : hydra_config_read(&h->config, name));
-}
-
-/* Puts the sweeper's parameters before the overrides of the command, as Hydra does. */
-static void collect_overrides(struct hydra *h, const struct yaml_node *root)
-{
-    size_t len = h->overrides.len;
-    struct hydra_override *AUTO_FREE given = mem_take(&h->overrides.ptr);
-    const char *metric = setting(h, "optimized_metric");
-    bool all_used = root == NULL || !is_only_for_multirun(root);
-    vec_fini(&h->overrides);
-    if (add_entries(h, SWEEPER "params", add_param_entry) == 0) {
-        add_entries(h, SWEEPER "search_space", add_distribution);
-    }
-    for (size_t i = 0; i < len; i++) {
-        if (!is_dropped(h, &given[i], root)) {
-            add_override(h, given[i]);
-        } else if (!is_below(given[i].key, "hydra")) {
-            all_used = false;
-        }
-    }
-    if (metric != NULL
-        && !all_used) { /* lightning-hydra-template then prints its value */
-        const struct hydra_value name = { .kind = HYDRA_STRING, .text = metric };
-        add_text(h, draft_keep(&h->c->draft, "++optimized_metric=%s",
-                               hydra_text(h->c, &name)));
-    }
-    /* A config that trials use may make every run a multirun. */
-    if (strcmp(text_or(setting(h, "hydra.mode"), "RUN"), "RUN") != 0) {
-        add_text(h, "hydra.mode=RUN");
-    }
-}
-
 /* ---- the sweeper ---- */
 
 /* The name of a plugin, from `_target_` or else from the selected option. */
-static const char *plugin_name(struct hydra *h, const char *target, const char *group)
+static const char *plugin_name(struct hydra *h, const char *target, const char *kind)
 {
     return text_or(setting(h, target),
-                   text_or(hydra_config_option(&h->config, group), ""));
+                   json_text(json_object_get(h->multirun, "plugins"), kind));
 }
 
 static bool has_settings(const struct hydra *h, const char *prefix)
 {
     const char *path = NULL;
-    for (size_t at = 0; map_str_next(&h->config.settings, &at, &path, NULL);) {
-        if (is_below(path, prefix) && hydra_config_get(&h->config, path) != NULL) {
+    json_t *value = nullptr;
+    json_object_foreach(h->settings, path, value)
+    {
+        if (is_below(path, prefix)) {
             return true;
         }
     }
@@ -337,7 +74,7 @@ static bool has_settings(const struct hydra *h, const char *prefix)
 
 static void detect_sweeper(struct hydra *h)
 {
-    const char *name = plugin_name(h, SWEEPER "_target_", "hydra/sweeper");
+    const char *name = plugin_name(h, SWEEPER "_target_", "sweeper");
     bool optuna = strstr(name, "optuna") != NULL
                   || (name[0] == '\0'
                       && (has_settings(h, SWEEPER "n_trials")
@@ -346,8 +83,8 @@ static void detect_sweeper(struct hydra *h)
                           || has_settings(h, SWEEPER "search_space")));
     bool basic = name[0] == '\0' || strstr(name, "basic") != NULL;
     bool continuous = false;
-    for (size_t i = 0; i < h->overrides.len; i++) {
-        continuous = continuous || h->overrides.ptr[i].value.kind == HYDRA_INTERVAL;
+    for (size_t i = 0; i < json_array_size(h->overrides); i++) {
+        continuous = continuous || hydra_is_interval(json_array_get(h->overrides, i));
     }
     h->sweeper = optuna                 ? SWEEPER_OPTUNA
                  : basic && !continuous ? SWEEPER_BASIC
@@ -375,8 +112,7 @@ static const char *choose_sampler(struct hydra *h)
         { "qmc", "QMCSampler", "qmc" },
         { "gp", "GPSampler", "gp" },
     };
-    const char *name =
-        plugin_name(h, SWEEPER "sampler._target_", "hydra/sweeper/sampler");
+    const char *name = plugin_name(h, SWEEPER "sampler._target_", "sampler");
     if (h->sweeper != SWEEPER_OPTUNA) {
         return h->sweeper == SWEEPER_BASIC ? "grid" : "auto";
     }
@@ -397,13 +133,14 @@ static const char *choose_sampler(struct hydra *h)
 static void move_count(struct hydra *h,
                        const char *path,
                        const char *key,
-                       double least,
+                       int64_t least,
                        struct strbuf *out)
 {
-    struct hydra_value value = hydra_scalar(h->c, text_or(setting(h, path), ""));
-    if (value.kind == HYDRA_INT && value.number >= least) {
-        strbuf_addf(out, ", %s: %s", key, value.text);
-        map_str_del(&h->config.settings, str_from(path));
+    int64_t count = 0;
+    if (num_parse_i64(str_from(json_text(h->settings, path)), &count) == ERR_OK
+        && count >= least) {
+        strbuf_addf(out, ", %s: %lld", key, (long long)count);
+        json_object_del(h->settings, path);
     }
 }
 
@@ -422,7 +159,7 @@ static void add_search(struct hydra *h)
         move_count(h, SWEEPER "sampler.n_ei_candidates", "candidates", 1, &search);
         if (str_list_has(STR_LIT("true false"), ' ', multivariate)) {
             strbuf_addf(&search, ", multivariate: %s", multivariate);
-            map_str_del(&h->config.settings, STR_LIT(SWEEPER "sampler.multivariate"));
+            json_object_del(h->settings, SWEEPER "sampler.multivariate");
         }
     }
     move_count(h, SWEEPER "n_trials", "trials", 1, &budget);
@@ -440,11 +177,12 @@ static void warn_of_unused_settings(struct hydra *h)
 {
     static const char used[] = "_target_ direction study_name sampler._target_ "
                                "sampler._partial_ max_batch_size";
-    const char *launcher = plugin_name(h, "hydra.launcher._target_", "hydra/launcher");
+    const char *launcher = plugin_name(h, "hydra.launcher._target_", "launcher");
     const char *path = NULL;
-    for (size_t at = 0; map_str_next(&h->config.settings, &at, &path, NULL);) {
+    json_t *value = nullptr;
+    json_object_foreach(h->settings, path, value)
+    {
         if (text_has_head(path, "hydra.sweeper", '.')
-            && hydra_config_get(&h->config, path) != NULL
             && !is_below(path, SWEEPER "params")
             && !is_below(path, SWEEPER "search_space")
             && !str_list_has(str_from(used), ' ', path + strlen(SWEEPER))) {
@@ -469,19 +207,8 @@ static void warn_of_unused_settings(struct hydra *h)
  */
 static void add_job_number(struct hydra *h, const char *key)
 {
-    char *AUTO_FREE reference = mem_printf("${hydra:%s}", key);
-    bool used = str_contains(strbuf_str(&h->app.source), key);
-    const char *path = NULL;
-    void *node = NULL;
-    for (size_t at = 0; map_str_next(&h->config.settings, &at, &path, &node);) {
-        used = used
-               || (!is_below(path, "hydra")
-                   && strstr(node_text(node, ""), reference) != NULL);
-    }
-    for (size_t i = 0; i < h->overrides.len; i++) {
-        used = used || strstr(text_or(h->overrides.ptr[i].text, ""), reference) != NULL;
-    }
-    if (used) {
+    if (str_contains(strbuf_str(&h->app.source), key)
+        || json_flag(json_object_get(h->multirun, "hydra_references"), key)) {
         conversion_add_word(h->c, draft_keep(&h->c->draft, "hydra.%s={trial}", key));
     }
 }
@@ -492,15 +219,13 @@ static void add_command(struct hydra *h)
     for (size_t i = 0; i < h->app.words.len; i++) {
         conversion_add_word(c, conversion_literal(c, h->app.words.ptr[i]));
     }
-    for (size_t i = 0; i < h->overrides.len; i++) {
-        const struct hydra_override *one = &h->overrides.ptr[i];
-        if (hydra_is_sweep(&one->value)) {
-            hydra_add_sweep(h, one);
+    for (size_t i = 0; i < json_array_size(h->overrides); i++) {
+        const json_t *one = json_array_get(h->overrides, i);
+        const char *constant = json_str(one, "constant");
+        if (constant != nullptr) {
+            conversion_add_word(c, conversion_literal(c, constant));
         } else {
-            const char *word =
-                draft_keep(&c->draft, "%s%s%s%s", one->prefix, one->key,
-                           one->text != NULL ? "=" : "", text_or(one->text, ""));
-            conversion_add_word(c, conversion_literal(c, word));
+            hydra_add_sweep(h, one);
         }
     }
     add_job_number(h, "job.num");
@@ -518,14 +243,9 @@ static void add_command(struct hydra *h)
 
 void convert_hydra(struct conversion *c, const struct yaml_node *root)
 {
-    struct hydra CLEANUP(hydra_fini) h = { .c = c, .config = { .c = c } };
-    h.config.app = &h.app;
+    struct hydra CLEANUP(hydra_fini) h = { .c = c };
     read_app(&h);
-    for (size_t i = 0; i < h.app.overrides.len && !c->refused; i++) {
-        add_text(&h, h.app.overrides.ptr[i]);
-    }
-    compose(&h, root);
-    collect_overrides(&h, root);
+    hydra_read_multirun(&h, root);
     detect_sweeper(&h);
     if (c->refused) {
         return;
@@ -534,6 +254,7 @@ void convert_hydra(struct conversion *c, const struct yaml_node *root)
                            ? c->request->path
                            : "multirun";
     draft_set_name(&c->draft, text_or(setting(&h, SWEEPER "study_name"), file));
+    c->draft.keeps_all = h.sweeper == SWEEPER_BASIC;
     add_search(&h);
     add_command(&h);
     hydra_add_objectives(&h);

@@ -15,6 +15,7 @@ struct nni {
     const struct yaml_node *config; /* NULL: only a search space */
     struct draft *draft;
     VEC(const char *) arguments; /* quoted words for the parameters */
+    const struct yaml_node *pbt; /* the tuner, if it is PBTTuner */
 };
 
 /* ---- the space ---- */
@@ -78,7 +79,7 @@ static const char *convert_choice(struct nni *n,
                                   const struct yaml_node *const *options,
                                   size_t len)
 {
-    struct choices choices = { .list = { 0 } };
+    struct choices choices = { .list = {} };
     bool as_json = false;
     for (size_t i = 0; i < len; i++) {
         const struct yaml_node *label = node_get(options[i], "_name");
@@ -197,7 +198,7 @@ setting(const struct nni *n, const char *now, const char *before)
         return found;
     }
     struct str rest = str_from(before);
-    struct str part = { 0 };
+    struct str part = {};
     for (found = n->config; found != NULL && str_split_next(&rest, '.', &part);) {
         char *AUTO_FREE key = mem_strndup(part.ptr, part.len);
         found = node_get(found, key);
@@ -227,7 +228,7 @@ static void add_command(struct nni *n)
         draft_add_template(draft, "trial");
     } else {
         struct str rest = str_from(command);
-        struct str word = { 0 };
+        struct str word = {};
         while (str_split_next(&rest, ' ', &word)) {
             if (word.len > 0) {
                 draft_add_word(draft, word);
@@ -281,6 +282,9 @@ static void add_tuner(struct nni *n)
                       n->c->grid ? "{sampler: grid}" : "{sampler: random}", "");
     } else if (is_bohb || strcasecmp(name, "Hyperband") == 0) {
         add_trial_budget(n, node_get(tuner, "classArgs"), is_bohb);
+    } else if (strcasecmp(name, "PBTTuner") == 0 || strcasecmp(name, "PBT") == 0) {
+        n->pbt = tuner;
+        return;
     } else if (strcasecmp(name, "TPE") != 0) {
         conversion_warn(n->c, advisor != NULL ? "advisor" : "tuner",
                         "not supported; the `auto` sampler is used instead");
@@ -297,6 +301,49 @@ static void add_tuner(struct nni *n)
             conversion_warn(n->c, "assessor",
                             "not supported; the `auto` pruner is used instead");
         }
+    }
+}
+
+/* NNI counts each step of each member as a trial, and perturbs every parameter. */
+static void add_population(struct nni *n)
+{
+    const struct yaml_node *args = node_get(n->pbt, "classArgs");
+    const struct yaml_node *size = node_get(args, "population_size");
+    const struct yaml_node *trials = setting(n, "maxTrialNumber", "maxTrialNum");
+    double members = size != nullptr
+                         ? conversion_number(n->c, "population_size", "its value", size)
+                         : 10;
+    double steps =
+        trials != nullptr
+            ? conversion_number(n->c, "maxTrialNumber", "its value", trials) / members
+            : 10;
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
+    for (size_t i = 0; i < n->draft->space.len; i++) {
+        strbuf_addf(&names, "%s%s", i > 0 ? ", " : "",
+                    draft_text(n->draft, n->draft->space.ptr[i].name));
+    }
+    draft_add_key(
+        n->draft, "stop",
+        draft_keep(n->draft,
+                   "{pruner: pbt, population: %g, every: 1, max: %.0f, perturb: %s, "
+                   "resample: %s, mutate: [%s]}",
+                   members, fmax(floor(steps), 3),
+                   node_text(node_get(args, "factor"), "0.2"),
+                   node_text(node_get(args, "resample_probability"), "0.25"),
+                   strbuf_cstr(&names)),
+        trials != nullptr ? "" : "`max` is added; the NNI configuration has no limit");
+    vec_push(&n->draft->command_notes,
+             "The program must train all steps in a loop, save and print the metric "
+             "after each, "
+             "and resume from its save. Use $WINNOW_CHECKPOINT_DIR for "
+             "load_checkpoint_dir and save_checkpoint_dir.");
+    if (node_get(args, "fraction") != nullptr) {
+        conversion_warn(n->c, "fraction",
+                        "not converted; the worst quarter is replaced");
+    }
+    if (node_get(n->config, "assessor") != nullptr) {
+        conversion_warn(n->c, "assessor",
+                        "not converted; a population has no other pruner");
     }
 }
 
@@ -369,10 +416,15 @@ static void add_limits(struct nni *n)
 {
     struct strbuf AUTO_STRBUF budget = STRBUF_INIT(YAML_BYTES_MAX);
     struct strbuf AUTO_STRBUF run = STRBUF_INIT(YAML_BYTES_MAX);
-    add_field(n, "trials", setting(n, "maxTrialNumber", "maxTrialNum"), &budget);
+    if (n->pbt != nullptr) {
+        add_population(n);
+        strbuf_adds(&run, ", checkpoint: auto");
+    } else {
+        add_field(n, "trials", setting(n, "maxTrialNumber", "maxTrialNum"), &budget);
+    }
     add_field(n, "time", setting(n, "maxExperimentDuration", "maxExecDuration"),
               &budget);
-    if (budget.len == 0 && !n->c->grid) {
+    if (budget.len == 0 && !n->c->grid && n->pbt == nullptr) {
         draft_add_key(n->draft, "budget", "{trials: 100}",
                       "added; the NNI configuration has no limit");
     }

@@ -46,7 +46,7 @@ static const char *without_extension(struct conversion *c, const char *name)
 static void read_function(struct conversion *c, struct str rest, struct hydra_app *app)
 {
     app->body = rest;
-    struct str line = { 0 };
+    struct str line = {};
     bool inside = false;
     while (str_split_next(&rest, '\n', &line)) {
         struct str code = str_trim(str_sub(line, 0, str_chr(line, '#')));
@@ -102,6 +102,13 @@ static const char *script_directory(struct conversion *c, const struct program *
 
 /* ---- the command ---- */
 
+/* Whether the word has the form `key=…` or `~key`. */
+static bool is_override(const char *word)
+{
+#define KEY "[\\w$][\\w$./@-]*"
+    return finds("^(?:(?:\\+{1,2}|~)?" KEY "=|~" KEY "$)", str_from(word));
+}
+
 /* The value of an option at words[0], also in the form `--name=value`; else NULL. */
 static const char *option_value(char *const *words, const char *name, const char *brief)
 {
@@ -118,7 +125,7 @@ void hydra_app_read(struct conversion *c, char *const *command, struct hydra_app
     struct program program = { .words = command, .len = program_len(command) };
     ASSERT(program.len > 0);
     const char *last = command[program.len - 1];
-    if (program.len > 1 && (hydra_is_override(last) || last[0] == '-')) {
+    if (program.len > 1 && (is_override(last) || last[0] == '-')) {
         program.len = 1; /* in `train -m lr=1,2`, -m is not followed by a module */
     }
     *out = (struct hydra_app){ .source = STRBUF_INIT(SOURCE_BYTES_MAX) };
@@ -134,7 +141,7 @@ void hydra_app_read(struct conversion *c, char *const *command, struct hydra_app
         out->extra_root = extra != NULL ? real_path(c, ".", extra) : out->extra_root;
         out->config_name = name != NULL ? without_extension(c, name) : out->config_name;
         out->name_given = out->name_given || name != NULL;
-        if (i >= program.len && hydra_is_override(word)) {
+        if (i >= program.len && is_override(word)) {
             vec_push(&out->overrides, word);
         } else if (i < program.len
                    || !str_list_has(STR_LIT("-m --multirun"), ' ', word)) {

@@ -16,25 +16,23 @@
     "LogJobReturnCallback"
 
 /* A setting that is one scalar or a list of them. */
-static size_t count_items(const struct yaml_node *node)
+static size_t count_items(const json_t *setting)
 {
-    return node == NULL ? 0 : node->kind == YAML_SEQ ? node->len : 1;
+    return json_is_array(setting) ? json_array_size(setting) : setting != nullptr;
 }
 
-static const char *item_text(struct hydra *h, const struct yaml_node *node, size_t i)
+static const char *item_text(const json_t *setting, size_t i)
 {
-    return i < count_items(node) ? hydra_config_text(
-               &h->config, node->kind == YAML_SEQ ? node->items[i] : node)
-                                 : NULL;
+    return json_string_value(json_is_array(setting) ? json_array_get(setting, i)
+                                                    : setting);
 }
 
 /* One objective for each direction, named by `optimized_metric` if the config has it.
  */
 static void read_directions(struct hydra *h)
 {
-    const struct yaml_node *directions =
-        hydra_config_get(&h->config, "hydra.sweeper.direction");
-    const struct yaml_node *names = hydra_config_get(&h->config, "optimized_metric");
+    const json_t *directions = json_object_get(h->settings, "hydra.sweeper.direction");
+    const json_t *names = json_object_get(h->settings, "optimized_metric");
     size_t len = directions != NULL ? count_items(directions) : 1;
     if (len == 0 || len > CONVERT_OBJECTIVES_MAX) {
         conversion_refuse(h->c, "direction", "it must have 1 to %d items",
@@ -42,8 +40,9 @@ static void read_directions(struct hydra *h)
         return;
     }
     for (size_t i = 0; i < len; i++) {
-        const char *direction = text_or(item_text(h, directions, i), "minimize");
-        const char *name = count_items(names) == len ? item_text(h, names, i) : NULL;
+        const char *direction = text_or(item_text(directions, i), "minimize");
+        const char *name = count_items(names) == len ? item_text(names, i) : NULL;
+        name = name != nullptr ? draft_keep(&h->c->draft, "%s", name) : nullptr;
         bool max = strcasecmp(direction, "maximize") == 0;
         if (!max && strcasecmp(direction, "minimize") != 0) {
             conversion_refuse(h->c, "direction",
@@ -84,7 +83,7 @@ static const char *find_returned_metric(struct hydra *h,
 {
     struct str rest =
         str_from(draft_keep(&h->c->draft, "%s,%s", found->metric, found->others));
-    struct str name = { 0 };
+    struct str name = {};
     while (str_split_next(&rest, ',', &name)) {
         if (returns_metric(str_from(h->app.returned), str_trim(name))) {
             return draft_keep(&h->c->draft, "%.*s", STR_ARG(str_trim(name)));
@@ -120,7 +119,7 @@ static enum printing judge_printing(struct str body, struct str name)
     AUTO_COMPILED struct pattern *calls =
         find_compile("\\b(?:print|info|warning|log\\w*|(?:tqdm|stdout)\\.write)\\(");
     struct pattern_match match = { .end = 0 };
-    struct str last = { 0 };
+    struct str last = {};
     size_t end = 0;
     while (find_next(calls, body, &match)) {
         size_t close = find_closing(body, match.end - 1);
@@ -176,7 +175,7 @@ static void use_return_value(struct hydra *h)
         const char *name =
             len > 1 ? draft_keep(&c->draft, "return_value_%zu", i + 1) : "return_value";
         c->objectives.ptr[i].metric = name;
-        strbuf_addf(&pattern, "%s%s(?<%s>[-+.\\de]+|-?inf|nan)", i > 0 ? ".*?, " : "",
+        strbuf_addf(&pattern, "%s%s(?<%s>-?inf|nan|[-+.\\de]+)", i > 0 ? ".*?, " : "",
                     len > 1 ? "(?:[\\w.]+\\()?" : "", name);
     }
     /* The invented name says nothing about the goal. */

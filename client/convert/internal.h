@@ -3,7 +3,8 @@
 #ifndef CLIENT_CONVERT_INTERNAL_H
 #define CLIENT_CONVERT_INTERNAL_H
 
-#include "base/map.h"
+#include "base/json.h"
+#include "base/json_reader.h"
 #include "base/yaml.h"
 #include "client/convert/convert.h"
 #include "client/init/init.h"
@@ -49,11 +50,11 @@ void conversion_warn_unknown(struct conversion *c,
 
 /* Reads a file ("-": standard input) as Python's YAML or as JSON. */
 enum err_code
-conversion_read(const char *path, struct yaml_node **out, struct err *err) MUST_USE;
+conversion_read(const char *path, struct yaml_node **out, struct err *err);
 enum err_code conversion_parse(struct str text,
                                const char *source,
                                struct yaml_node **out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* Reads a finite number, which may be in quotes. Refuses a missing or other node as
  * `what` of `subject`, and returns NAN. */
@@ -133,125 +134,6 @@ void hydra_app_infer_root(struct conversion *c, struct hydra_app *app);
  * "hparams_search/optuna"; NULL if it is not in a known config directory. */
 const char *hydra_app_locate(struct conversion *c, const struct hydra_app *app);
 
-/* ---- hydra_config.c: composes an application's configs as far as a conversion needs:
- * to find the sweeper's settings and the values that they refer to. Trials get their
- * config from Hydra itself. Blocking. */
-
-/* Starts zeroed except for `c` and `app`. */
-struct hydra_config {
-    struct conversion *c;
-    const struct hydra_app *app;
-    struct map_str
-        settings; /* dotted path → its YAML node, in the order of definition */
-    struct map_str options; /* config group → the option that the configs select */
-    struct map_str forced;  /* config group → the option that the command selects */
-    VEC(struct yaml_node *) trees;
-};
-
-void hydra_config_fini(struct hydra_config *config);
-
-/* Where a file's sweeper settings belong: "" if they are below `hydra.sweeper`, "hydra"
- * if below `sweeper`, "hydra.sweeper" if at the top. NULL: it has none. */
-const char *hydra_sweeper_package(const struct yaml_node *root);
-
-/* Records an override of the command, in case its key is a config group. */
-void hydra_config_force(struct hydra_config *config,
-                        const char *key,
-                        const char *option);
-/* Adds the primary config with its defaults, and the options that were forced. */
-void hydra_config_compose(struct hydra_config *config);
-/* Adds a file with sweeper settings from outside the config directory. */
-void hydra_config_add(struct hydra_config *config, const struct yaml_node *root);
-/* Sets a value, which is given as in an override. */
-void hydra_config_set(struct hydra_config *config, const char *path, const char *text);
-
-/* The config of a name such as "model/small", or NULL. */
-const struct yaml_node *hydra_config_read(struct hydra_config *config,
-                                          const char *name);
-/* The selected option of a config group, or NULL. */
-const char *hydra_config_option(const struct hydra_config *config, const char *group);
-/* A setting's node; NULL if it is missing or null. */
-const struct yaml_node *hydra_config_get(const struct hydra_config *config,
-                                         const char *path);
-/* A scalar's text, in which each `${path}` of a known scalar is replaced; NULL for any
- * other node, and for NULL. */
-const char *hydra_config_text(const struct hydra_config *config,
-                              const struct yaml_node *node);
-
-/* ---- hydra_override.c: parses and evaluates Hydra's overrides, such as
- * `+model.lr=tag(log, interval(1e-5, 1))`. See
- * https://hydra.cc/docs/advanced/override_grammar/extended/. */
-
-enum hydra_kind {
-    HYDRA_NULL,
-    HYDRA_BOOL,
-    HYDRA_INT,
-    HYDRA_FLOAT,
-    HYDRA_STRING,
-    HYDRA_LIST,
-    HYDRA_DICT,
-    HYDRA_CHOICE,   /* this and the following kinds are sweeps */
-    HYDRA_RANGE,    /* items: start, stop, step */
-    HYDRA_INTERVAL, /* items: start, end */
-    HYDRA_GLOB      /* items: a list of patterns to include, and one to exclude */
-};
-
-/* The draft owns the memory. */
-struct hydra_value {
-    enum hydra_kind kind;
-    const char *text; /* of a scalar: a string's content, or else its spelling */
-    double number;    /* of a number or boolean */
-    const char *key;  /* in a dict, or of a named argument; otherwise NULL */
-    struct hydra_value *items;
-    size_t len;
-    bool log;      /* a sweep with the tag `log` */
-    bool shuffled; /* a sweep in shuffle() */
-};
-
-struct hydra_override {
-    const char *prefix; /* "", "+", "++" or "~" */
-    const char *key;    /* with its @package */
-    const char *text;   /* after the `=`; NULL: `~key` */
-    struct hydra_value value;
-};
-
-static inline bool hydra_is_sweep(const struct hydra_value *value)
-{
-    return value->kind >= HYDRA_CHOICE;
-}
-
-static inline bool hydra_is_number(const struct hydra_value *value)
-{
-    return value->kind == HYDRA_INT || value->kind == HYDRA_FLOAT;
-}
-
-/* Whether the word has the form `key=…` or `~key`. */
-bool hydra_is_override(const char *word);
-/* False after a refusal. */
-bool hydra_parse_override(struct conversion *c,
-                          const char *word,
-                          struct hydra_override *out);
-
-/* What Hydra makes of a word without quotes: a number, boolean, null or string. */
-struct hydra_value hydra_scalar(struct conversion *c, const char *word);
-/* A list, dict or sweep with a copy of the items. */
-struct hydra_value hydra_collection(struct conversion *c,
-                                    enum hydra_kind kind,
-                                    const struct hydra_value *items,
-                                    size_t len);
-
-/* Whether Hydra reads the string as itself only in quotes. */
-bool hydra_needs_quotes(struct conversion *c, const char *text);
-/* A value that is no sweep, in the override grammar. */
-const char *hydra_text(struct conversion *c, const struct hydra_value *value);
-
-/* Evaluates a function (hydra_function.c) on a list of arguments.
- * `subject` is for refusals. */
-struct hydra_value hydra_call(struct conversion *c,
-                              const char *subject,
-                              const char *function,
-                              const struct hydra_value *arguments);
-
 /* ---- hydra: the parts of the Hydra converter. */
 
 enum hydra_sweeper {
@@ -263,16 +145,23 @@ enum hydra_sweeper {
 struct hydra {
     struct conversion *c;
     struct hydra_app app;
-    struct hydra_config config;
     enum hydra_sweeper sweeper;
-    VEC(struct hydra_override) overrides; /* that trials get, constants and sweeps */
+    json_t
+        *multirun; /* the answer of _probe/hydra_overrides.py; it owns the next two */
+    json_t *settings; /* dotted path → a text or a list of texts; none is null */
+    const json_t *overrides; /* that trials get, constants and sweeps */
 };
 
+/* Where a file's sweeper settings belong: "" if they are below `hydra.sweeper`, "hydra"
+ * if below `sweeper`, "hydra.sweeper" if at the top. NULL: it has none. */
+const char *hydra_sweeper_package(const struct yaml_node *root);
+
+/* Sets `multirun`, or refuses. `root` is as for convert_hydra. Blocking. */
+void hydra_read_multirun(struct hydra *h, const struct yaml_node *root);
+
+bool hydra_is_interval(const json_t *override);
 /* Adds a swept override to the space and to the command. */
-void hydra_add_sweep(struct hydra *h, const struct hydra_override *override);
-/* Reads an entry of the older `search_space` as a sweep. */
-struct hydra_value
-hydra_read_distribution(struct hydra *h, const char *key, const struct yaml_node *node);
+void hydra_add_sweep(struct hydra *h, const json_t *sweep);
 
 /* Finds the objectives, and adds to the command what makes a trial print them. */
 void hydra_add_objectives(struct hydra *h);
@@ -307,9 +196,10 @@ bool literal_is_choice(const struct yaml_node *node);
 /* Both bounds are inclusive. */
 struct range {
     double low, high;
-    bool log;     /* log-uniform */
-    bool integer; /* its values are passed as integers */
-    double step;  /* for range_steps and range_multiples */
+    bool log;             /* log-uniform */
+    bool integer;         /* its values are passed as integers */
+    double step;          /* for range_steps and range_multiples */
+    double center, sigma; /* of a normal distribution, as in core/spec/prior.h */
 };
 
 /* All numbers, or all integers, between the bounds. */
@@ -330,15 +220,17 @@ const char *range_multiples(struct conversion *c,
 
 /* The range from exp(low) to exp(high), on a log scale. */
 struct range range_from_exponents(double low, double high);
-/* The range that replaces a normal distribution, or with `log` a log-normal one. */
+/* Three deviations around mu of a normal distribution, or with `log` a log-normal one.
+ */
 struct range range_from_normal(
     struct conversion *c, const char *name, double mu, double sigma, bool log);
 
 /* Choices as YAML; the strings are borrowed. */
 struct choices {
     VEC(const char *) list;
+    VEC(double) weights; /* empty: all are 1 */
 };
-/* The choices without duplicates. Frees the list. */
+/* The choices; the weights of duplicates are added up. Frees the lists. */
 const char *
 range_choices(struct conversion *c, const char *name, struct choices *choices);
 

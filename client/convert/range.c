@@ -6,9 +6,11 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "core/spec/prior.h"
 
 enum {
-    LISTED_MAX = 64,  /* values that are written as a list */
+    LISTED_MAX = 64, /* values that are written as a list */
+    WEIGHT_DIGITS = 4,
     DIGITS = 9,       /* of computed bounds */
     DECIMALS_MAX = 22 /* 10^22 is the largest exact power of ten */
 };
@@ -35,11 +37,27 @@ static bool is_whole(double value)
 
 /* ---- choices ---- */
 
+/* The option for the choices; empty if they are equally likely. */
+static const char *
+print_weights(struct conversion *c, const double *weights, size_t len)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    bool differ = false;
+    for (size_t k = 0; k < len; k++) {
+        differ = differ || weights[k] != weights[0];
+        strbuf_addf(&text, ", %.*g", WEIGHT_DIGITS, weights[k]);
+    }
+    return differ && !c->grid
+               ? draft_keep(&c->draft, ", weights: [%s]", strbuf_cstr(&text) + 2)
+               : "";
+}
+
 const char *
 range_choices(struct conversion *c, const char *name, struct choices *choices)
 {
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
-    struct map_str seen = { 0 };
+    struct map_str seen = {};
+    AUTO_FREE double *weights = mem_alloc_array(choices->list.len, sizeof *weights);
     size_t numbers = 0;
     for (size_t i = 0; i < choices->list.len; i++) {
         const char *choice = choices->list.ptr[i];
@@ -49,17 +67,20 @@ range_choices(struct conversion *c, const char *name, struct choices *choices)
         struct str key = str_from(
             number && fabs(value) < EXACT_MAX ? range_number(c, value, false) : choice);
         if (!map_str_has(&seen, key)) {
-            map_str_set(&seen, key, NULL);
+            map_str_set(&seen, key, &weights[map_str_len(&seen)]);
             strbuf_addf(&text, ", %s", choice);
             numbers += number;
         }
+        *(double *)map_str_get(&seen, key) +=
+            choices->weights.len > 0 ? choices->weights.ptr[i] : 1;
     }
     size_t len = map_str_len(&seen);
-    if (len < choices->list.len) {
-        conversion_warn(c, name, "duplicates removed; all values are equally likely");
+    if (len < choices->list.len && c->grid) {
+        conversion_warn(c, name, "duplicates removed");
     }
     map_str_fini(&seen);
     vec_fini(&choices->list);
+    vec_fini(&choices->weights);
     if (len == 0) {
         return conversion_refuse(c, name, "it has no values");
     }
@@ -67,9 +88,11 @@ range_choices(struct conversion *c, const char *name, struct choices *choices)
         return conversion_refuse(c, name, "it has more than %d values or 4 MiB of them",
                                  CHOICES_MAX);
     }
-    bool pair = len == 2 && numbers == 2; /* a bare list could be meant as a range */
-    return draft_keep(&c->draft, "%s[%s]%s", pair ? "{choice: " : "",
-                      strbuf_cstr(&text) + 2, pair ? "}" : "");
+    const char *option = print_weights(c, weights, len);
+    /* A bare pair could be meant as a range. */
+    bool is_map = (len == 2 && numbers == 2) || option[0] != '\0';
+    return draft_keep(&c->draft, "%s[%s]%s%s", is_map ? "{choice: " : "",
+                      strbuf_cstr(&text) + 2, option, is_map ? "}" : "");
 }
 
 /* ---- bounds ---- */
@@ -95,6 +118,11 @@ print_range(struct conversion *c, struct range range, const char *options)
     const char *low = range_number(c, range.low, range.integer);
     if (range.low == range.high) {
         return draft_keep(&c->draft, "[%s]", low);
+    }
+    if (range.sigma > 0 && !c->grid) {
+        options = draft_keep(&c->draft, "%s, normal: [%s, %s]", options,
+                             range_number(c, range.center, false),
+                             range_number(c, range.sigma, false));
     }
     return draft_keep(&c->draft, "{%s: [%s, %s]%s%s}", range.integer ? "int" : "float",
                       low, range_number(c, range.high, range.integer),
@@ -141,10 +169,11 @@ struct range range_from_normal(
     if (sigma < 0) {
         conversion_refuse(c, name, "sigma must not be negative");
     }
-    conversion_warn(c, name,
-                    "normal distribution replaced by mean ± 3 standard deviations");
-    return log ? range_from_exponents(low, high)
-               : (struct range){ .low = low, .high = high };
+    struct range range = log ? range_from_exponents(low, high)
+                             : (struct range){ .low = low, .high = high };
+    range.center = log ? number_round(exp(mu), DIGITS) : mu;
+    range.sigma = sigma;
+    return range;
 }
 
 /* ---- steps ---- */
@@ -270,13 +299,38 @@ static bool rounds_above(const struct steps *steps, double high)
     return high > steps_at(steps, steps->last + 0.5);
 }
 
+/* Each listed number gets the probability of the values that are nearest to it. */
+static void weigh_listed(struct range range, struct choices *choices)
+{
+    const struct param normal = { .log = range.log,
+                                  .center = range.center,
+                                  .sigma = range.sigma };
+    double below = 0;
+    double previous = 0;
+    for (size_t k = 0; k <= choices->list.len; k++) {
+        double value =
+            k < choices->list.len ? strtod(choices->list.ptr[k], nullptr) : 0;
+        double edge = k == 0                   ? range.low
+                      : k == choices->list.len ? range.high
+                                               : (previous + value) / 2;
+        double mass = range.sigma > 0
+                          ? prior_cdf(&normal, edge)
+                          : log(edge / range.low) / log(range.high / range.low);
+        if (k > 0) {
+            vec_push(&choices->weights, fmax(mass - below, 1e-9));
+        }
+        below = mass;
+        previous = value;
+    }
+}
+
 static const char *print_listed(struct conversion *c,
                                 const char *name,
                                 const struct steps *steps,
                                 struct range range,
                                 bool clipped)
 {
-    struct choices choices = { .list = { 0 } };
+    struct choices choices = { .list = {} };
     if (clipped && rounds_below(steps, range.low)) {
         vec_push(&choices.list,
                  range_number(c, range.low, range.integer && is_whole(range.low)));
@@ -285,6 +339,9 @@ static const char *print_listed(struct conversion *c,
     if (clipped && rounds_above(steps, range.high)) {
         vec_push(&choices.list,
                  range_number(c, range.high, range.integer && is_whole(range.high)));
+    }
+    if (range.log || range.sigma > 0) {
+        weigh_listed(range, &choices);
     }
     return range_choices(c, name, &choices);
 }
@@ -300,8 +357,8 @@ const char *range_multiples(struct conversion *c,
     }
     double count = steps.last - steps.first + 1;
     bool beyond = rounds_below(&steps, range.low) || rounds_above(&steps, range.high);
-    bool sparse = range.log && range.step != 1 && count > LISTED_MAX && !c->grid;
-    bool listed = sparse || (clipped && (beyond || count < 1) && count <= LISTED_MAX);
+    bool weighted = range.log && range.step != 1 && !c->grid;
+    bool listed = weighted || (clipped && (beyond || count < 1) && count <= LISTED_MAX);
     range.integer = is_whole(range.step);
     if (count < 1 && !clipped) {
         return conversion_refuse(c, name, "no multiple of %g is between %g and %g",
@@ -311,13 +368,11 @@ const char *range_multiples(struct conversion *c,
         conversion_warn(c, name, "only multiples of %g from %g to %g are used",
                         range.step, range.low, range.high);
     }
-    if (sparse) {
+    if (weighted && count > LISTED_MAX) {
         conversion_warn(c, name, "reduced to a list of multiples of %g on a log scale",
                         range.step);
-    } else if (range.log && (range.step != 1 || listed) && count > 1 && !c->grid) {
-        conversion_warn(c, name, "searched in linear steps, not on a log scale");
     }
-    range.log = range.log && range.step == 1;
+    range.log = range.log && (range.step == 1 || listed);
     return listed ? print_listed(c, name, &steps, range, clipped)
                   : print_steps(c, &steps, range);
 }

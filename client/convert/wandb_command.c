@@ -180,8 +180,8 @@ read_command(struct conversion *c, const struct yaml_node *command, struct words
                                             "${args}" };
     bool is_text = command != NULL && command->kind == YAML_SCALAR
                    && yaml_scalar_kind(command) != YAML_NULL;
-    struct str rest = is_text ? str_from(command->text) : (struct str){ 0 };
-    struct str word = { 0 };
+    struct str rest = is_text ? str_from(command->text) : (struct str){};
+    struct str word = {};
     while (str_split_next(&rest, ' ', &word)) {
         if (str_trim(word).len > 0) {
             vec_push(&out->list,
@@ -258,7 +258,7 @@ void wandb_add_command(struct conversion *c,
     struct builder b = { .c = c,
                          .config = config,
                          .program = node_text(node_get(root, "program"), NULL) };
-    struct words given = { .list = { 0 } };
+    struct words given = { .list = {} };
     char *const *own = c->request->command;
     read_command(c, node_get(root, "command"), &given);
     if (given.list.len > COMMAND_WORDS_MAX) {

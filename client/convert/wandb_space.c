@@ -168,27 +168,26 @@ static const char *convert_values(struct conversion *c,
 {
     const struct yaml_node *values = node_get(node, "values");
     const struct yaml_node *weights = node_get(node, "probabilities");
-    struct choices choices = { .list = { 0 } };
+    struct choices choices = { .list = {} };
     bool as_text = false;
     if (values->kind != YAML_SEQ || (weights != NULL && weights->len != values->len)) {
         return conversion_refuse(c, name, "`values` must be a list%s",
                                  weights != NULL ? ", as long as `probabilities`" : "");
     }
     for (size_t i = 0; i < values->len; i++) {
-        if (weights != NULL
-            && conversion_number(c, name, "a probability", weights->items[i]) == 0) {
+        double weight = weights != NULL ? conversion_number(c, name, "a probability",
+                                                            weights->items[i])
+                                        : 1;
+        if (weight == 0) {
             continue;
         }
+        vec_push(&choices.weights, weight);
         bool plain = literal_is_choice(values->items[i]);
         const char *text =
             literal_text(c, values->items[i], plain ? LITERAL_YAML : LITERAL_STR);
         vec_push(&choices.list, plain ? text : draft_text(&c->draft, text));
         count_choice(values->items[i], entry);
         as_text = as_text || !plain;
-    }
-    if (weights != NULL) {
-        conversion_warn(c, name,
-                        "`probabilities` is ignored; values start equally likely");
     }
     if (as_text) {
         conversion_warn(c, name,

@@ -83,7 +83,7 @@ static void report(struct doctor *doctor,
 static void check_helper(struct doctor *doctor)
 {
     AUTO_FREE char *path = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (helper_path(&path, &err) == ERR_OK) {
         report(doctor, "helper", LEVEL_OK, "%s", path);
     } else {
@@ -93,7 +93,7 @@ static void check_helper(struct doctor *doctor)
 
 static void check_libraries(struct doctor *doctor)
 {
-    struct err err = { 0 };
+    struct err err = {};
     doctor->has_libraries = lazy_load_all(&err) == ERR_OK;
     if (doctor->has_libraries) {
         report(doctor, "libraries", LEVEL_OK, "all required libraries can be loaded");
@@ -137,7 +137,7 @@ static void check_resources(struct doctor *doctor)
     } rows[] = { { "cpus", resources_print_cpus },
                  { "memory", resources_print_memory },
                  { "gpus", resources_print_gpus } };
-    struct resources_system here = { .root = NULL };
+    struct resources_system here = { .asks_driver = true };
     struct resources_found found;
     resources_find(&here, &found);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -149,7 +149,7 @@ static void check_resources(struct doctor *doctor)
 
 static void check_memory_limits(struct doctor *doctor)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *name = mem_printf("doctor-%d", (int)getpid());
     struct groups *groups = groups_open(name, &err);
     if (groups != NULL) {
@@ -166,7 +166,7 @@ static void check_cache(struct doctor *doctor)
 {
     AUTO_FREE char *root = NULL;
     struct cache_usage usage;
-    struct err err = { 0 };
+    struct err err = {};
     char size[NUM_TEXT_SIZE];
     AUTO_FREE char *usual = cache_root_default("/");
     if (cache_root_choose(usual, "/", &root, &err) != ERR_OK) {
@@ -205,7 +205,7 @@ static void check_port(struct doctor *doctor)
 static void check_space(struct doctor *doctor)
 {
     uint64_t bytes = 0;
-    struct err err = { 0 };
+    struct err err = {};
     if (fsx_free_bytes(doctor->home, &bytes, &err) != ERR_OK) {
         report(doctor, "free space", LEVEL_WARN, "%s", err.msg);
         return;
@@ -261,7 +261,7 @@ static void check_filesystem(struct doctor *doctor)
 static void check_shared_holder(struct doctor *doctor)
 {
     AUTO_HOLDER struct holder holder;
-    struct err err = { 0 };
+    struct err err = {};
     if (home_holder(doctor->home, &holder, &err) != ERR_OK) {
         report(doctor, "holder", LEVEL_FAIL, "%s", err.msg);
     } else if (holder.state == HOLDER_NONE) {
@@ -279,7 +279,7 @@ static void check_holder(struct doctor *doctor)
     AUTO_FREE char *path = fsx_path_join(doctor->home, "lock");
     AUTO_FD int fd = -1;
     pid_t pid = 0;
-    struct err err = { 0 };
+    struct err err = {};
     if (home_is_shared(doctor->home)) {
         check_shared_holder(doctor);
         return;
@@ -323,7 +323,7 @@ static void check_files(struct doctor *doctor, struct store_reader *reader)
 {
     const struct err *failure = &doctor->bucket.failure;
     AUTO_VERIFICATION struct verification result;
-    struct err err = { 0 };
+    struct err err = {};
     char size[NUM_TEXT_SIZE];
     verification_init(&result);
     enum err_code code =
@@ -361,7 +361,7 @@ static void check_store(struct doctor *doctor)
 {
     AUTO_STRBUF struct strbuf findings = STRBUF_INIT(FINDINGS_MAX);
     struct store_reader *reader = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf aside = STRBUF_INIT(FINDINGS_MAX);
     enum err_code code = store_reader_open(doctor->home, &reader, &err);
     if (code == ERR_OK) {
@@ -391,7 +391,7 @@ static void check_keys(struct doctor *doctor)
 {
     AUTO_FREE char *dir = fsx_path_join(doctor->home, "keys");
     struct keys_coordinator keys;
-    struct err err = { 0 };
+    struct err err = {};
     if (!keys_have_coordinator(dir)) {
         report(doctor, "keys", LEVEL_OK, "none: loopback only");
     } else if (keys_load_coordinator(dir, &keys, &err) == ERR_OK) {
@@ -454,7 +454,7 @@ static void check_absent_store(struct doctor *doctor, const struct err *why)
 static void check_home(struct doctor *doctor)
 {
     struct where where = { .home = doctor->home };
-    struct err err = { 0 };
+    struct err err = {};
     if (!fsx_is_dir(doctor->home)) {
         report(doctor, "home", LEVEL_WARN, "'%s' does not exist yet", doctor->home);
         return;

@@ -15,7 +15,6 @@
 #include "core/spec/spec_continue.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/spec_space.h"
-#include "core/spec/spec_warnings.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
@@ -289,6 +288,10 @@ static enum err_code try_space(struct follow_up *next, size_t changed, struct er
         strbuf_adds(&value, ": ");
         change_print(space, p, &change, &value);
     }
+    for (size_t p = space->len; p < space_len_all(space); p++) {
+        strbuf_addf(&value, ", %s: ", space->params[p].name);
+        sweep_spec_print_param(space, p, &value);
+    }
     strbuf_addc(&value, '}');
     return try_key(next, "space", strbuf_cstr(&value), err);
 }
@@ -306,7 +309,7 @@ static void change_param(struct follow_up *next, size_t p)
     struct change *change = &next->changes[p];
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_FREE char *key = mem_printf("space.%s", param->name);
-    struct err parse_error = { 0 };
+    struct err parse_error = {};
     if (next->guesses && isnan(change->guess) && !param->is_fidelity
         && json_object_get(json_object_get(next->best, "params"), param->name)
                != NULL) {
@@ -387,7 +390,7 @@ static enum err_code change_space(struct follow_up *next, struct err *err)
     const struct space *space = next->spec->space;
     const struct change_evidence evidence = { next->findings, next->importance,
                                               json_object_get(next->best, "params") };
-    struct err parse_error = { 0 };
+    struct err parse_error = {};
     next->changes = mem_alloc_array(space->len + 1, sizeof *next->changes);
     for (size_t p = 0; p < space->len; p++) {
         next->changes[p] = change_find(space, p, &evidence);
@@ -441,7 +444,7 @@ static void print_old_imports(const struct follow_up *next, struct strbuf *out)
 static void import_results(struct follow_up *next)
 {
     AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
-    struct err parse_error = { 0 };
+    struct err parse_error = {};
     bool related = mixes_programs(next);
     for (size_t p = 0; p < next->spec->space->len; p++) {
         related = related || next->changes[p].fixed;
@@ -514,19 +517,6 @@ static enum err_code limit_parallel(struct follow_up *next, struct err *err)
     return spec_text_replace(&next->text, "run.parallel", "auto", err);
 }
 
-/* Booleans such as True reach the program as they did in the earlier sweep. */
-static enum err_code keep_spelling(struct follow_up *next, struct err *err)
-{
-    if (!spec_lacks_spelling_key(next->text, strlen(next->text))) {
-        return ERR_OK;
-    }
-    uint32_t rules = (uint32_t)json_int(json_array_get(next->revisions, 0), "rules");
-    const struct spec_reader reader = { .rules = rules };
-    bool typed = spec_keeps_spelling(spec_item(&reader, NULL, "spelling"));
-    return spec_text_replace(&next->text, "spelling", typed ? "typed" : "canonical",
-                             err);
-}
-
 static enum err_code
 print_file(struct follow_up *next, struct strbuf *out, struct err *err)
 {
@@ -539,7 +529,7 @@ print_file(struct follow_up *next, struct strbuf *out, struct err *err)
     }
     if ((spec->seed == next->spec->seed && change_seed(next, err) != ERR_OK)
         || move_paths(next, err) != ERR_OK || change_space(next, err) != ERR_OK
-        || keep_spelling(next, err) != ERR_OK || limit_parallel(next, err) != ERR_OK) {
+        || limit_parallel(next, err) != ERR_OK) {
         return err->code;
     }
     import_results(next);

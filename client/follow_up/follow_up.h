@@ -23,6 +23,6 @@ void follow_up_file_fini(struct follow_up_file *file);
 /* Writes no file. `err` must not be NULL. */
 enum err_code follow_up_draft(const struct follow_up_config *config,
                               struct follow_up_file *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 #endif

@@ -4,11 +4,15 @@
 
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
+#include "client/connection/sweep_list.h"
 #include "client/follow_up/internal.h"
 #include "client/init/init.h"
+#include "client/project/matrix_file.h"
 #include "client/project/sources.h"
 #include "client/project/spec_load.h"
+#include "core/spec/matrix_join.h"
 #include "core/spec/range_text.h"
+#include "core/spec/spec_config.h"
 #include "core/spec/spec_continue.h"
 #include "core/spec/spec_keys.h"
 #include "core/spec/spec_locate.h"
@@ -19,10 +23,11 @@
 struct further {
     const struct further_config *config;
     struct look *look;
-    json_t *sweep;  /* of the sources, from `show` */
-    json_t *trials; /* their numbers as text; empty: the best */
-    struct yaml_node *source;
-    char *header; /* the file's first line */
+    json_t *sweep;            /* of the sources, from `show` */
+    json_t *trials;           /* their numbers as text; empty: the best */
+    json_t *cells;            /* from sweep_list; `show` of each is in its "sweep" */
+    struct yaml_node *source; /* the file of one of them */
+    char *header;             /* the file's first line */
     struct follow_up_file file;
 };
 
@@ -31,6 +36,7 @@ static void further_fini(struct further *self)
     look_close(self->look);
     json_decref(self->sweep);
     json_decref(self->trials);
+    json_decref(self->cells);
     yaml_free(self->source);
     mem_free(self->header);
     follow_up_file_fini(&self->file);
@@ -51,11 +57,9 @@ static enum err_code read_ref(struct further *self, const char *ref, struct err 
                != ERR_OK) {
         return err->code;
     }
-    if (json_object_get(sweep, "matrix") != NULL || json_str(sweep, "text") == NULL) {
+    if (json_object_get(sweep, "matrix") == NULL && json_str(sweep, "text") == NULL) {
         return err_set(err, ERR_USAGE,
-                       "continue: '%s' is not a single sweep or a trial; "
-                       "of a matrix, name a cell, which winnow ls lists",
-                       ref);
+                       "continue: '%s' is not a sweep, a matrix or a trial", ref);
     }
     if ((self->sweep != NULL
          && strcmp(json_text(sweep, "id"), json_text(self->sweep, "id")) != 0)
@@ -69,6 +73,26 @@ static enum err_code read_ref(struct further *self, const char *ref, struct err 
     json_decref(self->sweep);
     self->sweep = mem_take(&sweep);
     return ERR_OK;
+}
+
+static enum err_code read_cells(struct further *self, struct err *err)
+{
+    self->cells = sweep_list(self->look, json_text(self->sweep, "id"));
+    for (size_t i = 0; i < json_array_size(self->cells); i++) {
+        json_t *cell = json_array_get(self->cells, i);
+        json_t *sweep = nullptr;
+        if (look_ask(self->look, "show", "ref", json_text(cell, "id"), &sweep, err)
+            != ERR_OK) {
+            return err->code;
+        }
+        json_put(cell, "sweep", sweep);
+    }
+    return ERR_OK;
+}
+
+static const json_t *first_sweep(const struct further *self)
+{
+    return json_object_get(json_array_get(self->cells, 0), "sweep");
 }
 
 /* ---- the name ---- */
@@ -85,7 +109,7 @@ static void set_name(struct further *self, const char *name)
 {
     char *copy = mem_strdup(name);
     AUTO_FREE char *here = NULL;
-    const char *directory = json_text(self->sweep, "directory");
+    const char *directory = json_text(first_sweep(self), "directory");
     bool is_here =
         fsx_real_path(".", &here, NULL) == ERR_OK && strcmp(here, directory) == 0;
     mem_free(self->file.name);
@@ -119,8 +143,13 @@ static enum err_code check_name(const struct further *self, struct err *err)
     AUTO_JSON json_t *sweep = NULL;
     const char *name = self->file.name;
     bool exists = look_ask(self->look, "show", "ref", name, &sweep, NULL) == ERR_OK;
+    AUTO_JSON json_t *cells = sweep_list(self->look, name);
+    AUTO_JSON json_t *first = nullptr;
+    IGNORE_ERR(look_ask(self->look, "show", "ref",
+                        json_text(json_array_get(cells, 0), "id"), &first, nullptr),
+               "then it continues nothing");
     AUTO_CONTINUE_SPEC struct continue_spec *continues =
-        continue_spec_stored(json_text(sweep, "text"));
+        continue_spec_stored(json_text(first, "text"));
     bool is_taken =
         exists
         && (continues == NULL || strcmp(name, json_text(self->sweep, "name")) == 0);
@@ -223,6 +252,9 @@ static enum err_code write_command(struct further *self, struct err *err)
     if (check_args(self, strbuf_cstr(&command), err) != ERR_OK) {
         return err->code;
     }
+    if (config->args != nullptr && command_line_forward(&command, err) != ERR_OK) {
+        return err_wrap(err, "continue: --args needs a --command");
+    }
     strbuf_addf(&command, "%s%s", config->args != NULL ? " " : "",
                 text_or(config->args, ""));
     return set_json(self, "command", json_utf8(strbuf_cstr(&command)), err);
@@ -267,9 +299,27 @@ write_setting(struct further *self, const char *item, struct err *err)
     return spec_text_replace(&self->file.text, key, list, err);
 }
 
-static enum err_code write_text(struct further *self, struct err *err)
+/* The source's `run.checkpoint` says nothing about another program. */
+static bool may_resume(const struct further_config *config)
+{
+    bool found = config->command == nullptr || config->from_scratch;
+    for (size_t i = 0; i < config->settings_len; i++) {
+        found |= str_starts(str_from(config->settings[i]), STR_LIT("run.checkpoint"));
+    }
+    return found;
+}
+
+static enum err_code
+write_sweep(struct further *self, const json_t *cell, struct err *err)
 {
     const struct further_config *config = self->config;
+    const char *source = json_text(json_object_get(cell, "sweep"), "text");
+    yaml_free(mem_take(&self->source));
+    mem_free(mem_take(&self->file.text));
+    if (yaml_parse(source, strlen(source), config->refs[0], &self->source, err)
+        != ERR_OK) {
+        return err->code;
+    }
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_JSON json_t *newest = NULL;
     const char *name = json_text(self->sweep, "name");
@@ -288,6 +338,9 @@ static enum err_code write_text(struct further *self, struct err *err)
     if (config->from_scratch) {
         json_put_bool(key, "files", false);
     }
+    if (!may_resume(config)) {
+        json_put_bool(key, "resume", false);
+    }
     enum err_code code = set_json(self, "continue", key, err);
     code =
         code == ERR_OK ? set_json(self, "name", json_utf8(self->file.name), err) : code;
@@ -304,6 +357,32 @@ static enum err_code write_text(struct further *self, struct err *err)
     return code;
 }
 
+/* A matrix has no stored file, so its new one is joined from those of the cells. */
+static enum err_code write_text(struct further *self, struct err *err)
+{
+    const json_t *keys = json_object_get(self->sweep, "matrix");
+    if (keys == nullptr) {
+        return write_sweep(self, json_array_get(self->cells, 0), err);
+    }
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    for (size_t i = 0; i < json_array_size(self->cells); i++) {
+        json_t *cell = json_array_get(self->cells, i);
+        if (write_sweep(self, cell, err) != ERR_OK) {
+            return err->code;
+        }
+        drop_keys(self, CONFIG_HASH_KEY);
+        json_put_str(cell, "text", self->file.text);
+    }
+    strbuf_adds(&text, self->header);
+    if (matrix_join(keys, self->cells, &text, err) != ERR_OK) {
+        return err_wrap(err, "cannot continue '%s' as a whole",
+                        json_text(self->sweep, "name"));
+    }
+    mem_free(self->file.text);
+    self->file.text = strbuf_take(&text);
+    return ERR_OK;
+}
+
 /* So that a mistake leaves no file behind. `run` prints the warnings. */
 static enum err_code check_text(const struct further *self, struct err *err)
 {
@@ -311,13 +390,17 @@ static enum err_code check_text(const struct further *self, struct err *err)
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     struct where quiet = *self->config->where;
     quiet.warn = NULL;
-    struct err why = { 0 };
+    struct err why = {};
     struct yaml_node place = { .line = 0 };
+    AUTO_MATRIX struct sweep_matrix matrix = {};
     if (spec_file_from_text(self->file.text, self->file.path,
-                            json_text(self->sweep, "directory"), &file, &why)
+                            json_text(first_sweep(self), "directory"), &file, &why)
             == ERR_OK
-        && sources_pin(&file, &quiet, false, &why) == ERR_OK
-        && spec_file_parse(&file, NULL, &spec, &why) == ERR_OK) {
+        && matrix_file_read(&file, nullptr, &matrix, &why) == ERR_OK
+        && (matrix.len > 0
+                ? matrix_file_pin(&file, &quiet, false, &matrix, &why) == ERR_OK
+                : sources_pin(&file, &quiet, false, &why) == ERR_OK
+                      && spec_file_parse(&file, NULL, &spec, &why) == ERR_OK)) {
         return ERR_OK;
     }
     return err_set(err, why.code, "%s",
@@ -334,9 +417,7 @@ enum err_code further_draft(const struct further_config *config,
     for (size_t i = 0; code == ERR_OK && i < config->refs_len; i++) {
         code = read_ref(&self, config->refs[i], err);
     }
-    const char *text = json_text(self.sweep, "text");
-    if (code != ERR_OK
-        || yaml_parse(text, strlen(text), config->refs[0], &self.source, err) != ERR_OK
+    if (code != ERR_OK || read_cells(&self, err) != ERR_OK
         || (!choose_name(&self)
             && (check_name(&self, err) != ERR_OK || write_text(&self, err) != ERR_OK
                 || check_text(&self, err) != ERR_OK))) {

@@ -21,6 +21,6 @@ struct further_config {
 /* Writes no file. out->text stays NULL if the same line has written it before. */
 enum err_code further_draft(const struct further_config *config,
                             struct follow_up_file *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

@@ -62,7 +62,7 @@ enum err_code comments_add(const char *text,
                            const char *original,
                            const json_t *notes,
                            struct strbuf *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* `text` without the lines that begin, after their indentation, with one of `starts`.
  * The caller frees it. */

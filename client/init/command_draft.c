@@ -8,6 +8,8 @@
  * after those. */
 #include "client/init/internal.h"
 
+#include "base/minmax.h"
+
 #include <math.h>
 
 enum {
@@ -295,7 +297,7 @@ static const char *add_param(struct writer *w,
         w->init->resume.epochs = setting->is_axis ? NULL : draft_text(w->draft, chosen);
     }
     observed_delivery(w->init, setting, chosen);
-    return draft_keep(w->draft, "{%s}", chosen);
+    return draft_keep(w->draft, "{%s%s}", chosen, setting->spreads ? ":args" : "");
 }
 
 /* ---- arguments ---- */
@@ -402,6 +404,7 @@ static const char *write_searched(struct writer *w,
                                          ? draft_keep(w->draft, "{%s}", setting->flag)
                                          : placeholder);
     } else {
+        spelling.joined &= !setting->spreads;
         write_value(w, setting, spelling, placeholder);
     }
     return NULL;
@@ -517,9 +520,7 @@ static void write_added(struct writer *w, enum place place)
                          : setting->form == FORM_POSITIONAL ? PLACE_POSITIONALS
                          : setting->form == FORM_PLAIN || setting->many ? PLACE_END
                                                                         : PLACE_OPTIONS;
-        size_t after = setting->commands_after < w->init->given.commands
-                           ? setting->commands_after
-                           : w->init->given.commands;
+        size_t after = MIN_OF(setting->commands_after, w->init->given.commands);
         if (own == place && after == w->commands_left && !setting->given
             && !write_changed(w, i, NULL) && setting->required
             && w->decisions[i].choice.kind != RANGE_HIDE) {
@@ -630,7 +631,7 @@ static void write_command(struct writer *w)
 {
     const struct given *given = &w->init->given;
     size_t leading = count_leading(w);
-    AUTO_VEC VEC(size_t) moved = { 0 };
+    AUTO_VEC VEC(size_t) moved = {};
     shell_line_begin(&w->init->line, w->draft);
     if (w->init->uses_script_runner) {
         draft_add_word(w->draft, STR_LIT("winnow"));

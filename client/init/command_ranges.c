@@ -166,6 +166,7 @@ struct str command_range_in(struct str word)
 }
 
 /* Returns false if the word has no range. `option` precedes it, or is empty. */
+/* NOLINTNEXTLINE(misc-no-recursion): the word shrinks */
 static bool read_word(struct inference *init,
                       const char *word,
                       const char *option,
@@ -189,7 +190,15 @@ static bool read_word(struct inference *init,
     range->text = draft_keep(&init->draft, "%.*s", STR_ARG(text));
     range->name =
         is_named ? draft_keep(&init->draft, "%.*s", STR_ARG(match.groups[0])) : option;
-    range->word = draft_keep(&init->draft, "%.*s%.*s%s", STR_ARG(range->head),
+    struct command_range earlier = {};
+    const char *head = draft_keep(&init->draft, "%.*s", STR_ARG(range->head));
+    if (range->is_embedded && read_word(init, head, option, &earlier)
+        && earlier.is_embedded) {
+        range->earlier = arena_alloc(&init->draft.texts, sizeof earlier);
+        *range->earlier = earlier;
+        head = earlier.word;
+    }
+    range->word = draft_keep(&init->draft, "%s%.*s%s", head,
                              STR_ARG(parsed.items.ptr[0]), range->tail);
     range->is_assignment = is_named && word[0] != '-' && !range->is_embedded;
     return true;
@@ -387,10 +396,10 @@ static enum err_code check_near_misses(struct inference *init, struct err *err)
         setting->doubt = "its value in the command is no single number";
         if (finds("^\\W*[-+.\\de]+\\W+[-+.\\de]+[])]$|\\d\\.\\.", text)
             && setting->type != SETTING_TEXT && !init->is_hydra) {
-            json_pushf(
-                init->result->notes,
-                "%s %s is passed as it is. A range is LOW..HIGH, one to an argument.",
-                setting->flag, text.ptr);
+            json_pushf(init->result->notes,
+                       "%s %s is passed as it is. A range is LOW..HIGH, or "
+                       "KEY=LOW..HIGH within an argument.",
+                       setting->flag, text.ptr);
         }
     }
     return ERR_OK;
@@ -422,8 +431,12 @@ static bool is_name_taken(const struct settings *settings, const char *name)
 }
 
 /* For a range that is no option's whole value. Its placeholder stays in its word. */
+/* NOLINTNEXTLINE(misc-no-recursion): once for each range of a word */
 static void add_own_setting(struct inference *init, struct command_range *range)
 {
+    if (range->earlier != nullptr) {
+        add_own_setting(init, range->earlier);
+    }
     struct pattern_match match = { .whole = STR_LIT("arg") };
     find("[A-Za-z_][\\w.-]*", str_from(range->name), &match);
     AUTO_FREE char *name = mem_strndup(match.whole.ptr, match.whole.len);
@@ -442,6 +455,8 @@ static void assign_range(struct inference *init,
                          const struct command_range *range)
 {
     set_range(setting, range);
+    setting->spreads = setting->many && range->kind != RANGE_INTERVAL
+                       && finds("\\[|[^,(] +[^,)]", str_from(range->text));
     setting->many = false;
     setting->assigned = NULL;
     if (setting->is_undeclared && setting->form == FORM_PLAIN && setting->key != NULL
@@ -484,6 +499,9 @@ enum err_code command_ranges_assign(struct inference *init, struct err *err)
     }
     for (size_t i = 0; i < init->ranges.variables.len; i++) {
         const struct command_range *range = &init->ranges.variables.ptr[i];
+        if (range->earlier != nullptr) {
+            add_own_setting(init, range->earlier);
+        }
         struct setting variable = setting_named(&init->settings, str_from(range->name));
         variable.form = FORM_ENTRY;
         variable.is_undeclared = !str_contains(strbuf_str(&init->source), range->name);
@@ -520,6 +538,7 @@ enum err_code command_ranges_assign(struct inference *init, struct err *err)
     return ERR_OK;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): once for each range of a word */
 static const char *with_placeholder(struct inference *init,
                                     const struct command_range *range)
 {
@@ -527,8 +546,11 @@ static const char *with_placeholder(struct inference *init,
         settings_find(&init->settings, str_from(range->name));
     const char *value =
         text_or(setting->assigned, draft_keep(&init->draft, "{%s}", range->name));
+    struct str head = range->earlier != nullptr
+                          ? str_from(with_placeholder(init, range->earlier))
+                          : range->head;
     const char *pattern =
-        draft_keep(&init->draft, "%.*s%s%s", STR_ARG(range->head), value, range->tail);
+        draft_keep(&init->draft, "%.*s%s%s", STR_ARG(head), value, range->tail);
     vec_push(&init->line.patterns, pattern);
     return pattern;
 }

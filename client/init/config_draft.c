@@ -68,7 +68,7 @@ static void add_candidate(struct inference *init,
         return;
     }
     struct candidate *next = &found->list[found->len++];
-    struct err err = { 0 };
+    struct err err = {};
     *next = (struct candidate){ .path = inner_path(init, path), .setting = setting };
     next->given = setting != GIVEN_NO_SETTING && init->settings.list.ptr[setting].given;
     settings_init(&next->keys);
@@ -203,7 +203,7 @@ static void find_fixed(struct inference *init, struct candidates *found)
                      "-]+)(?<!\\.yml|\\.yaml|\\.json|\\.toml)[\"'] *[,/] *)?"
                      "[\"'](?<path>[\\w./-]+\\.(?:ya?ml|json|toml))[\"']");
     struct str rest = strbuf_str(&init->source);
-    struct str line = { 0 };
+    struct str line = {};
     while (str_split_next(&rest, '\n', &line)) {
         struct pattern_match match = { .end = 0 };
         if (!contains_any(line, ".yaml|.yml|.json|.toml")

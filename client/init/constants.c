@@ -12,7 +12,7 @@ static const char *file_of(const struct inference *init)
 static enum err_code
 list_constants(struct inference *init, json_t **out, struct err *err)
 {
-    AUTO_VEC VEC(const char *) arguments = { 0 };
+    AUTO_VEC VEC(const char *) arguments = {};
     vec_push(&arguments, "constants");
     AUTO_FREE char *path = program_python_file(&init->program);
     vec_push(&arguments, path);
@@ -105,7 +105,7 @@ bool constants_are_options(const struct inference *init)
 void constants_read(struct inference *init)
 {
     AUTO_JSON json_t *result = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     const struct program *program = &init->program;
     bool is_local_module = init->facts != NULL && program->len > 2
                            && strcmp(program->words[program->len - 2], "-m") == 0;

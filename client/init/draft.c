@@ -155,8 +155,11 @@ void draft_add_project(struct draft *draft, const char *keys, bool is_isolated)
     };
     vec_push(&draft->before_command, row);
     if (is_isolated) {
-        draft_add_key(draft, "keep_files", "true",
-                      "trials run in copies; the best five keep their files");
+        draft_add_key(draft, "keep_files",
+                      draft->keeps_all ? "{best: 100, others: 20GiB}" : "true",
+                      draft->keeps_all
+                          ? "trials run in copies, and keep all files that fit"
+                          : "trials run in copies; the best five keep their files");
     }
 }
 
@@ -234,7 +237,7 @@ static void print_command(const struct draft *draft, struct strbuf *out)
 /* Prints a wrapped comment. */
 static void print_comment(struct str text, struct strbuf *out)
 {
-    struct str word = { 0 };
+    struct str word = {};
     size_t column = 0;
     bool is_item = str_starts(text, STR_LIT("- "));
     while (str_split_next(&text, ' ', &word)) {

@@ -133,8 +133,8 @@ void xgboost_read(struct str config,
                   struct settings *out,
                   struct inferred_objective *objective)
 {
-    struct str line = { 0 };
-    struct str metric = { 0 };
+    struct str line = {};
+    struct str metric = {};
     struct str data = STR_LIT("train");
     struct pattern_match match;
     while (str_split_next(&config, '\n', &line)) {

@@ -188,7 +188,7 @@ static const char *lines_with(struct inference *init, struct str name)
 void facts_find_uses(struct inference *init)
 {
     const json_t *facts = init->facts;
-    AUTO_VEC VEC(size_t) unused = { 0 };
+    AUTO_VEC VEC(size_t) unused = {};
     size_t checked = 0;
     /* Hugging Face's Trainer reads the keys that the script does not declare. */
     bool library_reads_keys =

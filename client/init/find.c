@@ -8,7 +8,7 @@
 struct pattern *find_compile(const char *pattern)
 {
     struct pattern *compiled = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = pattern_create(str_from(pattern), &compiled, &err);
     ASSERT(code == ERR_OK);
     return compiled;
@@ -53,7 +53,7 @@ bool finds(const char *pattern, struct str text)
 bool contains_any(struct str text, const char *parts)
 {
     struct str rest = str_from(parts);
-    struct str part = { 0 };
+    struct str part = {};
     while (str_split_next(&rest, '|', &part)) {
         if (str_find(text, part) < text.len) {
             return true;

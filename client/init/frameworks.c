@@ -76,7 +76,7 @@ static const char *assign_inner_directory(struct inference *init, const char *fl
 static void keep_yaml(struct str output, struct strbuf *out)
 {
     struct pattern *AUTO_COMPILED key = find_compile("^[a-z_][\\w.]*:(?: |$)");
-    struct str line = { 0 };
+    struct str line = {};
     bool inside = false;
     while (str_split_next(&output, '\n', &line)) {
         struct pattern_match match = { .end = 0 };
@@ -144,7 +144,7 @@ bool frameworks_read_jsonargparse(struct inference *init)
     struct strbuf AUTO_STRBUF output = STRBUF_INIT(2 * HELP_BYTES_MAX);
     struct strbuf AUTO_STRBUF yaml = STRBUF_INIT(2 * HELP_BYTES_MAX);
     struct settings AUTO_SETTINGS keys;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     const struct setting *print = find_setting(init, "--print_config");
     settings_init(&keys);
     if (init->is_lightning_unstarted) {
@@ -280,8 +280,8 @@ static void add_groups(struct inference *init)
     struct str help = strbuf_str(&init->help);
     struct str rest =
         str_sub(help, str_find(help, STR_LIT("== Configuration groups")), SIZE_MAX);
-    struct str name = { 0 };
-    struct str options = { 0 };
+    struct str name = {};
+    struct str options = {};
     while (help_next_hydra_group(&rest, &name, &options)) {
         struct setting fresh = setting_named(&init->settings, name);
         fresh.form = FORM_PLAIN;
@@ -370,14 +370,52 @@ static void enable_evaluation(struct inference *init, const char *flag)
     }
 }
 
+/* An argument of the Trainer may be an option, or a key at any depth of a config file.
+ */
+static const struct setting *trainer_setting(const struct inference *init,
+                                             const char *name)
+{
+    AUTO_FREE char *pattern = mem_printf("(?:^|[-.])%s$", name);
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        if (finds(pattern, str_from(init->settings.list.ptr[i].flag))) {
+            return &init->settings.list.ptr[i];
+        }
+    }
+    return nullptr;
+}
+
+static struct str trainer_value(const struct inference *init, const char *name)
+{
+    const struct setting *setting = trainer_setting(init, name);
+    return str_from(setting != nullptr ? setting->default_value : nullptr);
+}
+
+#define TRUE_WORDS "^(?i:true|t|yes|y|1)$"
+
+bool trainer_loads_best(const struct inference *init)
+{
+    const struct setting *setting = trainer_setting(init, "load.best.model.at.end");
+    const char *value = setting != nullptr ? setting->default_value : nullptr;
+    for (size_t i = 0; setting != nullptr && i < init->given.list.len; i++) {
+        const struct given_argument *argument = &init->given.list.ptr[i];
+        if (argument->setting == (size_t)(setting - init->settings.list.ptr)) {
+            bool is_off = finds("^--no[-_]", str_from(argument->words[0]));
+            value = is_off ? "false" : text_or(argument->value, "true");
+        }
+    }
+    return finds(TRUE_WORDS, str_from(value));
+}
+
 /* A script with its own evaluation may report no loss; the metric by which the user
  * selects the best model is certain to exist. */
 static void choose_trainer_objective(struct inference *init)
 {
     struct inferred_objective *objective = &init->objective;
     struct str source = strbuf_str(&init->source);
-    struct str metric = value_of(init, "--metric_for_best_model");
-    struct str greater = value_of(init, "--greater_is_better");
+    struct str metric = trainer_value(init, "metric.for.best.model");
+    struct str greater = trainer_value(init, "greater.is.better");
+    metric = finds("^(?:None|null)$", metric) ? STR_LIT("") : metric;
+    greater = finds("^(?:None|null)$", greater) ? STR_LIT("") : greater;
     *objective = (struct inferred_objective){
         .origin = ORIGIN_OUTPUT,
         .goal_known = true,
@@ -386,7 +424,7 @@ static void choose_trainer_objective(struct inference *init)
                     && !contains_any(source, "def evaluate(self|def evaluate( self")),
     };
     metric = metric.len > 0 ? metric : STR_LIT("loss");
-    objective->max = greater.len > 0 ? finds("^(?i:true|t|yes|y|1)$", greater)
+    objective->max = greater.len > 0 ? finds(TRUE_WORDS, greater)
                                      : !str_ends(metric, STR_LIT("loss"));
     (void)snprintf(objective->metric, sizeof objective->metric, "%s%.*s",
                    str_starts(metric, STR_LIT("eval_")) ? "" : "eval_",
@@ -426,5 +464,9 @@ void frameworks_prepare(struct inference *init)
                && (find_setting(init, "--eval_strategy") != NULL
                    || find_setting(init, "--evaluation_strategy") != NULL)) {
         prepare_hugging_face(init);
+    }
+    if (trainer_loads_best(init)
+        && finds("^(?!None$|null$).", trainer_value(init, "metric.for.best.model"))) {
+        choose_trainer_objective(init);
     }
 }

@@ -25,7 +25,7 @@ static struct str value_at(struct str text)
     struct pattern_match match;
     return find("^(?:(?!\\)|\\]|;|,(?: |$)|  |\\. |\\.$).)+", text, &match)
                ? str_trim(match.whole)
-               : (struct str){ 0 };
+               : (struct str){};
 }
 
 /* The last default counts: argparse appends the real one to the author's
@@ -93,7 +93,7 @@ static void
 add_choices(struct settings *owner, struct setting *setting, struct str list)
 {
     char sep = str_chr(list, '|') < list.len ? '|' : ',';
-    struct str part = { 0 };
+    struct str part = {};
     while (setting->choices_len < SETTING_CHOICES_MAX
            && str_split_next(&list, sep, &part)) {
         setting->choices[setting->choices_len++] = settings_keep(owner, str_trim(part));

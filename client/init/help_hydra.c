@@ -30,7 +30,7 @@ bool help_read_hydra(struct str text, struct settings *out)
 
 bool help_next_hydra_group(struct str *rest, struct str *name, struct str *options)
 {
-    struct str line = { 0 };
+    struct str line = {};
     while (str_split_next(rest, '\n', &line) && !str_eq_c(line, "== Config ==")) {
         size_t colon = str_find(line, STR_LIT(": "));
         if (colon < line.len && str_chr(line, ' ') > colon) {

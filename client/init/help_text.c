@@ -9,6 +9,8 @@
  *                      ^^^^ its description */
 #include "client/init/init.h"
 
+#include "base/minmax.h"
+
 #include <ctype.h>
 
 /* ---- cleaning ---- */
@@ -97,8 +99,9 @@ static size_t head_len(struct str line)
         }
         if (strchr("[{<(", c) != NULL) {
             i = find_closing(line, i) + 1;
+            i = MIN_OF(i, line.len);
             if (c == '(') {
-                return i < line.len ? i : line.len; /* boost: "arg (=64) units" */
+                return i; /* boost: "arg (=64) units" */
             }
             continue;
         }
@@ -129,7 +132,7 @@ read_flags(struct str head, struct settings *owner, struct setting *out)
     static const char pattern[] =
         "(?:^|(?<=[ ,/\\[|]))(?<flag>--\\[no-?\\][\\w.-]+|--?[A-Za-z][\\w.-]*|-\\?)";
     struct pattern_match match = { .end = 0 };
-    struct str rest = { 0 };
+    struct str rest = {};
     for (size_t from = 0; find_from(pattern, head, from, &match); from = match.end) {
         struct str flag = match.groups[0];
         rest = str_sub(head, (size_t)(flag.ptr - head.ptr) + flag.len, SIZE_MAX);
@@ -201,7 +204,7 @@ static void read_entries(struct str text, struct settings *out)
 {
     struct entry entry = { .description = STRBUF_INIT(HELP_BYTES_MAX) };
     size_t least = SIZE_MAX; /* indentation of the first option with one dash */
-    struct str line = { 0 };
+    struct str line = {};
     while (str_split_next(&text, '\n', &line)) {
         size_t indent = spaces_at(line, 0);
         if (str_starts(str_sub(line, indent, 2), STR_LIT("* "))) {
@@ -210,7 +213,7 @@ static void read_entries(struct str text, struct settings *out)
         if (is_option(line, indent, least)) {
             end_entry(&entry, out);
             begin_entry(&entry, line, indent);
-            least = indent < least ? indent : least;
+            least = MIN_OF(indent, least);
         } else if (entry.open && (indent == line.len || indent <= entry.indent)) {
             end_entry(&entry, out);
         } else if (entry.open) {

@@ -15,7 +15,7 @@ struct str help_usage_line(struct str text)
 {
     struct pattern_match match;
     struct str rest = text;
-    struct str line = { 0 };
+    struct str line = {};
     while (str_split_next(&rest, '\n', &line)) {
         if (find("(?i)^ *usage: *", str_sub(line, 0, 40), &match)) {
             size_t at = (size_t)(line.ptr - text.ptr) + match.end;
@@ -26,7 +26,7 @@ struct str help_usage_line(struct str text)
             return str_sub(text, at, end - at);
         }
     }
-    return (struct str){ 0 };
+    return (struct str){};
 }
 
 /* The next word outside brackets; false at the end. */
@@ -62,7 +62,7 @@ static struct str take_program(struct str *rest)
 {
     struct pattern_match match;
     if (rest->ptr == NULL || !find("\\[(?:-h|OPTIONS)\\]", *rest, &match)) {
-        return (struct str){ 0 };
+        return (struct str){};
     }
     struct str program = str_sub(*rest, 0, (size_t)(match.whole.ptr - rest->ptr));
     *rest = str_sub(*rest, program.len, SIZE_MAX);
@@ -94,8 +94,8 @@ struct usage help_usage(struct str text, struct settings *settings)
 {
     struct usage usage = { .words_len = 0 };
     struct str rest = help_usage_line(text);
-    struct str word = { 0 };
-    struct str metavar = { 0 }; /* of the last option, which may take several values */
+    struct str word = {};
+    struct str metavar = {}; /* of the last option, which may take several values */
     bool value = false;
     next_word(&rest, &word); /* the program itself */
     usage.program = take_program(&rest);

@@ -231,7 +231,7 @@ static char *find_mlproject(const char *word)
 static void
 read_entry_source(struct inference *init, const char *directory, struct str command)
 {
-    struct str word = { 0 };
+    struct str word = {};
     while (str_split_next(&command, ' ', &word)) {
         if (str_ends(word, STR_LIT(".py")) || str_ends(word, STR_LIT(".R"))) {
             char *AUTO_FREE name = mem_strndup(word.ptr, word.len);
@@ -281,15 +281,20 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
 /* ---- the rest of the file ---- */
 
 /* The key `resources` and the reason for it; NULL if neither is needed. */
-static struct draft_row choose_gpus(const struct inference *init)
+static struct draft_row choose_gpus(struct inference *init)
 {
     const json_t *observed =
         json_object_get(json_array_get(init->input.reports, 0), "uses_gpu");
     bool uses_gpu = observed != NULL ? json_is_true(observed)
                                      : source_uses_gpu(strbuf_str(&init->source));
-    if (uses_gpu && init->input.has_gpu) {
-        return (struct draft_row){ .value = ", resources: {gpus: 1}",
-                                   .note = "one GPU for each trial" };
+    struct draft *draft = &init->draft;
+    size_t count =
+        command_count_gpus(draft->words.ptr, draft->words.len, init->input.gpus);
+    if (uses_gpu && count > 0) {
+        return (struct draft_row){
+            .value = draft_keep(draft, ", resources: {gpus: %zu}", count),
+            .note = count > 1 ? "one GPU for each process" : "one GPU for each trial"
+        };
     }
     return (struct draft_row){
         .value = observed != NULL ? ", resources: {gpus: 0}" : NULL,
@@ -406,7 +411,7 @@ static void draft_search(struct inference *init, bool has_curve)
         return;
     }
     if (has_curve && init->input.fidelity == NULL) {
-        draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
+        draft_add_key(draft, "stop", pruner_choice(init), "stops poor trials early");
     }
     draft_add_key(draft, "budget", budget_text(init), "");
 }
@@ -641,6 +646,7 @@ static void find_faults(char *const *command, size_t skip, struct resume_faults 
     facts_find_uses(&init);
     resume_find(&init);
     faults->leftover = mem_strdup(resume_find_leftover(&init));
+    faults->resumes |= resume_is_shared(&init);
     faults->repeats_epochs |=
         init.resume.epochs != NULL || init.resume.epochs_flag != NULL;
 }
@@ -672,7 +678,7 @@ static int rate_command(const struct infer_input *input, size_t skip)
                                        .file = input->file,
                                        .outputs = input->outputs };
     CLEANUP(infer_result_fini) struct infer_result result = { .text = NULL };
-    struct err ignored = { 0 };
+    struct err ignored = {};
     const char *flag = NULL;
     json_t *row = NULL;
     int rating = infer_command(plain, skip, NULL, &result, &ignored) == ERR_OK;

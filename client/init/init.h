@@ -48,7 +48,8 @@ struct draft {
     VEC(struct draft_row) space;
     VEC(struct draft_row) after_space;    /* other top-level keys */
     VEC(struct draft_row) before_command; /* likewise */
-    bool is_fixed; /* without parameters, it has no space rather than an open one */
+    bool is_fixed;  /* without parameters, it has no space rather than an open one */
+    bool keeps_all; /* it is no search, so the files of every trial matter */
 };
 
 void draft_init(struct draft *draft);
@@ -135,7 +136,7 @@ size_t find_closing(struct str text, size_t at);
 struct command_template;
 
 /* Replaces this process; `words` follow `winnow script`. Returns only errors. */
-enum err_code script_exec(char *const *words, struct err *err) MUST_USE;
+enum err_code script_exec(char *const *words, struct err *err);
 /* Writes the trial's source, with its values, to the new `path`. The result has `path`,
  * the `command` that runs it, the data that is only `linked`, and perhaps a file that
  * has `changed` since, or the path of a `config` that the caller must write. */
@@ -143,11 +144,11 @@ enum err_code script_copy(const json_t *sweep,
                           const json_t *trial,
                           const char *path,
                           json_t **out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* Fails if the command sets a name that matches no constant, or several. Blocking. */
 enum err_code script_check(const struct command_template *command,
                            const char *folder,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* ---- settings.c: a program's command-line settings, as found in its --help output,
  * its source or a configuration file. */
@@ -201,7 +202,8 @@ struct setting {
     bool takes_rest;    /* consumes all arguments after it */
     bool always_true;   /* parses "False" as true, so it cannot be searched */
     bool many;          /* several values, each a word of its own */
-    bool appends;       /* every occurrence counts, not only the last */
+    bool spreads; /* instead of `many`, if one choice of `range` is several values */
+    bool appends; /* every occurrence counts, not only the last */
     bool abbreviates;   /* a unique prefix of its flag is accepted */
     bool no_effect;     /* a switch that only sets the default value */
     bool constant;      /* a literal in the source, which `winnow script` sets */
@@ -210,6 +212,13 @@ struct setting {
     bool required;
     bool given; /* is in the user's command; `default_value` is the value */
 };
+
+/* For meaning_has_name: the settings that say how long a training is. */
+#define LENGTH_NAMES                                                                   \
+    "epoch *epochs* nepoch n_epoch num_epoch max_epoch *iterations *iters *iter "      \
+    "*rounds "                                                                         \
+    "*timesteps updates *episodes steps max_steps total_steps num_steps n_steps "      \
+    "*train_steps *training_steps"
 
 struct settings {
     struct arena texts;
@@ -306,7 +315,7 @@ struct infer_input {
     char *const *command; /* NULL-terminated, not empty */
     const char *title;    /* the file's first comment; may be NULL */
     const char *file;     /* that the caller will write; "-": standard output */
-    bool has_gpu;         /* this machine does */
+    size_t gpus;          /* of this machine */
     bool is_tried;        /* the caller runs the program */
     bool is_reviewed; /* the user will be asked, so nothing needs to be searched yet */
     bool may_ask;     /* about a doubtful objective */
@@ -377,11 +386,12 @@ const char *infer_refused_list(const struct infer_result *result, const json_t *
 enum err_code infer_sweep_file(struct infer_input input,
                                warn_fn *warn,
                                struct infer_result *result,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* What the source of a sweep's command shows, seen from the current directory. */
 struct resume_faults {
     char *leftover;      /* a checkpoint that it loads if it exists; owned, or NULL */
+    bool resumes;        /* from a path in its working directory that trials share */
     bool repeats_epochs; /* it trains all of them again after resuming */
 };
 
@@ -393,17 +403,17 @@ struct resume_faults infer_resume_faults(char *const *command) MUST_USE;
 
 /* Creates ./.winnow for files that stay, and hides it from git. */
 void own_directory_keep(void);
-enum err_code backup_create(char **dir_out, struct err *err) MUST_USE;
+enum err_code backup_create(char **dir_out, struct err *err);
 /* Creates one with copies of these files. */
-enum err_code backup_save(json_t *paths, char **dir_out, struct err *err) MUST_USE;
+enum err_code backup_save(json_t *paths, char **dir_out, struct err *err);
 /* Moves the files back, and adds them to `paths`. Removes the directory, or warns
  * that it still has the only copy of something. */
 enum err_code
-backup_restore(const char *dir, json_t *paths, warn_fn *warn, struct err *err) MUST_USE;
+backup_restore(const char *dir, json_t *paths, warn_fn *warn, struct err *err);
 
 /* ---- probe_copy.c: creates a temporary directory in which to try a program. */
 
-enum err_code try_directory_create(char **dir_out, struct err *err) MUST_USE;
+enum err_code try_directory_create(char **dir_out, struct err *err);
 
 /* ---- program.c: runs a program with --help, and finds its source. Blocking. */
 
@@ -419,7 +429,18 @@ struct program {
      * that. Without `top`, probes must only read the program. */
     const char *top, *workdir;
     warn_fn *warn; /* needed with `top` */
+    size_t
+        launcher_len; /* words, such as `uv run`, that probe_run puts before Python */
 };
+
+/* Runs a module of python/winnow/_probe.
+ * Uses the command's interpreter, or else python3. `arguments` begins with the module's
+ * name and ends in NULL; `input` is its standard input. Errors are command_run's. */
+enum err_code probe_run(const struct program *program,
+                        const char *const *arguments,
+                        struct str input,
+                        json_t **out,
+                        struct err *err);
 
 /* How many words of a command run its program: 3 of `python -u train.py --lr 1`, 1 of
  * `./train`. */
@@ -438,7 +459,7 @@ struct help_request {
 enum err_code program_help(const struct program *program,
                            const struct help_request *request,
                            struct strbuf *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* The Python file that the command runs. Owned; NULL for other programs. */
 char *program_python_file(const struct program *program) MUST_USE;
@@ -460,7 +481,7 @@ json_t *program_source(const struct program *program,
                        struct strbuf *out) MUST_USE;
 /* Runs a Python script as far as its parser, and describes that (_probe/parsers.py). */
 enum err_code
-program_parser(const struct program *program, json_t **out, struct err *err) MUST_USE;
+program_parser(const struct program *program, json_t **out, struct err *err);
 
 /* ---- source.c: finds options in languages other than Python, and metric names in all.
  */
@@ -480,6 +501,11 @@ void source_describe(struct str source, struct settings *settings);
 
 /* Whether it mentions CUDA, or uses a library that takes a GPU by itself. */
 bool source_uses_gpu(struct str source);
+/* The GPUs for a program that does: one for each process of its launcher, if there are
+ * that many. */
+size_t command_count_gpus(const char *const *words, size_t len, size_t available);
+/* Both, seen from the current directory; 0: none. `is_certain` skips the first. */
+size_t infer_gpus(char *const *command, bool is_certain, size_t available);
 /* For a program that does, where there is none to request. */
 #define NO_GPU_NOTE "for a GPU, add `resources: {gpus: 1}` under `run`"
 
@@ -506,16 +532,17 @@ struct inferred_objective {
     char others[256];  /* other metrics, separated by ", " */
 };
 struct inferred_objective source_objective(struct str source, const json_t *facts);
+/* Whether a ModelCheckpoint keeps the best model by this metric, and by no other. */
+bool source_monitors(struct str source, const char *metric);
 
 /* ---- sweep_check.c: validates a drafted sweep file as `winnow plan` does. */
 
 /* `mlproject` is the project's MLproject file, or empty. *err includes the position. */
-enum err_code
-sweep_check(struct str text, struct str mlproject, struct err *err) MUST_USE;
+enum err_code sweep_check(struct str text, struct str mlproject, struct err *err);
 /* The same; *out is owned. */
 enum err_code sweep_check_parse(struct str text,
                                 struct str mlproject,
                                 struct sweep_spec **out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 #endif

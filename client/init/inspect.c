@@ -76,7 +76,7 @@ static void find_error(struct str output, struct strbuf *out)
     struct pattern *AUTO_COMPILED exception =
         find_compile("^[\\w.]*(?:Error|Exception): *\\S");
     struct str rest = output;
-    struct str line = { 0 };
+    struct str line = {};
     while (str_split_next(&rest, '\n', &line)) {
         struct pattern_match match = { .end = 0 };
         if (find_next(exception, line, &match)) {
@@ -170,7 +170,7 @@ static bool is_help(struct str text)
 static void read_hydra(struct inference *init)
 {
     struct strbuf AUTO_STRBUF config = STRBUF_INIT(2 * HELP_BYTES_MAX);
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (!help_read_hydra(strbuf_str(&init->help), &init->settings)
         && inspect_with(init, "--cfg=job", &config, &ignored) == ERR_OK) {
         char *AUTO_FREE text = mem_printf("== Config ==\n%s", strbuf_cstr(&config));
@@ -204,7 +204,7 @@ static bool names_config(const struct inference *init)
 static bool read_live_parser(struct inference *init)
 {
     AUTO_JSON json_t *parser = NULL;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (!json_flag(init->facts, "has_live_parser")
         || !python_is_interpreter(init->program.words[0])) {
         return false;

@@ -89,14 +89,15 @@ void shell_line_add_word(const struct shell_line *line,
 struct command_range {
     size_t index; /* in the words of the shell_line */
     enum range_kind kind;
-    const char *name;          /* "--lr" or "lr"; empty for a positional argument */
-    const char *text;          /* "0.1..1" */
-    struct str head;           /* the part of its word before the text */
-    const char *tail;          /* and after it */
-    const char *word;          /* with the first value in its place */
-    const char *default_value; /* the program's own; NULL: unknown */
-    bool is_assignment;        /* NAME=RANGE */
-    bool is_omitted;           /* the program does not get the word */
+    const char *name;              /* "--lr" or "lr"; empty for a positional argument */
+    const char *text;              /* "0.1..1" */
+    struct str head;               /* the part of its word before the text */
+    const char *tail;              /* and after it */
+    struct command_range *earlier; /* another range in `head`, or NULL */
+    const char *word;              /* with the first value in its place */
+    const char *default_value;     /* the program's own; NULL: unknown */
+    bool is_assignment;            /* NAME=RANGE */
+    bool is_omitted;               /* the program does not get the word */
     bool is_embedded; /* it is not the whole value of one of the program's settings */
 };
 
@@ -169,7 +170,7 @@ bool command_ranges_name(const struct inference *init, const struct setting *set
 /* Whether a NAME=RANGE that cannot be passed on matches none of the settings so far. */
 bool command_ranges_lack_setting(const struct inference *init);
 /* Once all settings are known, sets their `range`. */
-enum err_code command_ranges_assign(struct inference *init, struct err *err) MUST_USE;
+enum err_code command_ranges_assign(struct inference *init, struct err *err);
 
 /* Once the seed is known, does so for variables and embedded ranges. */
 void command_ranges_add_placeholders(struct inference *init);
@@ -200,19 +201,19 @@ const json_t *observed_metric(const struct inference *init, const char *name);
 /* inspect.c: the program and its arguments, for comments and messages. */
 const char *inference_command(struct inference *init);
 /* Finds the program's settings. It starts the program only to print its help. */
-enum err_code inspect_program(struct inference *init, struct err *err) MUST_USE;
+enum err_code inspect_program(struct inference *init, struct err *err);
 /* Runs the user's command with one more argument; see program_help. */
 enum err_code inspect_with(struct inference *init,
                            const char *word,
                            struct strbuf *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* constants.c: adds a script's constants, unless it has other hyperparameters. */
 void constants_read(struct inference *init);
 /* Whether the script has no parser, and lets another file overwrite its constants. */
 bool constants_are_options(const struct inference *init);
 /* Takes a notebook's code as the program's source. */
-enum err_code constants_read_notebook(struct inference *init, struct err *err) MUST_USE;
+enum err_code constants_read_notebook(struct inference *init, struct err *err);
 
 /* config_draft.c: adds the keys of the config file that the program reads. With `any`,
  * that need not have a known hyperparameter. */
@@ -229,15 +230,23 @@ bool frameworks_read_jsonargparse(struct inference *init);
 void frameworks_read_classes(struct inference *init);
 /* Assigns the settings that Hydra, Lightning and Hugging Face need in a sweep. */
 void frameworks_prepare(struct inference *init);
+/* Whether the command or its config file sets load_best_model_at_end. */
+bool trainer_loads_best(const struct inference *init);
 
 /* resume.c: sets `resume` and the result's `resumes`, before paths are assigned. */
 void resume_find(struct inference *init);
 /* Whether the script's text could load a checkpoint. Much faster than the probe. */
 bool resume_is_conceivable(const struct program *program);
+bool source_imports_local_module(const char *script, struct str text);
 /* After paths are assigned: an existing checkpoint that all trials load, or NULL. */
 const char *resume_find_leftover(struct inference *init);
+/* Whether trials in one directory would load each other's checkpoints. */
+bool resume_is_shared(struct inference *init);
 /* Adds the review's line, and returns the first line of `run`, or "". */
 const char *resume_draft(struct inference *init);
+
+/* pruner_choice.c: the value of `stop`, for a program that prints a curve. */
+const char *pruner_choice(struct inference *init);
 
 /* outputs.c: if trials resume from an output outside the project, moves that into their
  * checkpoint directories, and sets `resume.directory`. */
@@ -248,7 +257,7 @@ void outputs_separate(struct inference *init);
 const char *outputs_unique(struct inference *init, struct str base, char separator);
 
 /* project_draft.c: sets `top` and `workdir` for the current directory. */
-enum err_code project_draft_locate(struct inference *init, struct err *err) MUST_USE;
+enum err_code project_draft_locate(struct inference *init, struct err *err);
 /* Decides how trials run, and adds `project`. Each of `more_keys` ends in ", ". */
 void project_draft(struct inference *init, const char *more_keys);
 
@@ -268,10 +277,10 @@ void objective_add_source(struct inference *init,
 /* Fills in the command, the space and the result's list of settings. The
  * user's arguments keep their order and spelling; hyperparameters among them are
  * searched around the given value. */
-enum err_code command_draft(struct inference *init, struct err *err) MUST_USE;
+enum err_code command_draft(struct inference *init, struct err *err);
 
 /* The same for an entry point of an MLproject file, which has the command. */
-enum err_code entry_draft(struct inference *init, struct err *err) MUST_USE;
+enum err_code entry_draft(struct inference *init, struct err *err);
 
 /* ---- default_guess.c: a program's default becomes the `guess` of a drafted parameter.
  */
@@ -290,7 +299,7 @@ enum err_code mlproject_read(struct str text,
                              const char *entry,
                              struct settings *out,
                              struct strbuf *command,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* For `xgboost FILE name=value …`: reads the searchable parameters with the file's
  * values, and the evaluation metric. */
@@ -360,21 +369,13 @@ bool meaning_is_same(const struct setting *a, const struct setting *b);
 enum err_code probe_in_copy(const struct program *program,
                             struct command command,
                             struct strbuf *output,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* As command_run, but a command that the program's `outputs` has is not run again. */
 enum err_code probe_command(const struct program *program,
                             const struct command *command,
                             struct strbuf *output,
-                            struct err *err) MUST_USE;
-
-/* Uses the command's interpreter, or else python3. `arguments` begins with the module's
- * name and ends in NULL; `input` is its standard input. Errors are command_run's. */
-enum err_code probe_run(const struct program *program,
-                        const char *const *arguments,
-                        struct str input,
-                        json_t **out,
-                        struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- facts.c: reads the probe's description of a Python program. Missing keys are
  * read as NULL or false. */
@@ -433,7 +434,7 @@ void search_range_for_number(const struct setting *setting,
 enum err_code search_range_parse(const struct setting *setting,
                                  struct str text,
                                  struct strbuf *value,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* The reverse, for the ranges of this file. Owned. */
 char *search_range_text(const char *value) MUST_USE;
 
@@ -447,10 +448,10 @@ char *search_range_text(const char *value) MUST_USE;
 enum err_code settings_tree_parse(struct str text,
                                   const char *source,
                                   struct settings *out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* The same for a file. Blocking. */
 enum err_code
-settings_tree_load(const char *path, struct settings *out, struct err *err) MUST_USE;
+settings_tree_load(const char *path, struct settings *out, struct err *err);
 
 /* ---- source.c: decides from a script's source whether `--help` would print its
  * help or start its work. */

@@ -134,10 +134,7 @@ static const struct {
     const char *why;
 } exclusions[] = {
     { "*seed* random_state rng", "", "a seed" },
-    { "epoch *epochs* nepoch n_epoch num_epoch max_epoch *iterations *iters *iter *rounds "
-      "*timesteps updates *episodes steps max_steps total_steps num_steps n_steps "
-      "*train_steps *training_steps patience",
-      "", "training length" },
+    { LENGTH_NAMES " patience", "", "training length" },
     { "test_b* eval_b* val_b* valid_b* *_eval_batch_size", "", "does not affect training" },
     { "test_size val_size valid_size train_size val*_frac* test_frac* train_frac* *_split split *splits "
       "cv *fold *folds scoring metric metrics subset *_on_val *_on_test val_ratio test_ratio",
@@ -184,7 +181,7 @@ static struct str snake_case(struct str text, char name[NAME_SIZE])
 static bool is_listed(struct str name, const char *patterns)
 {
     struct str rest = str_from(patterns);
-    struct str pattern = { 0 };
+    struct str pattern = {};
     while (str_split_next(&rest, ' ', &pattern)) {
         if (pattern.len > 0 && glob_part_match(pattern, name)) {
             return true;
@@ -197,7 +194,7 @@ static bool has_word(const struct setting *setting, const char *words)
 {
     char buffer[NAME_SIZE];
     struct str rest = snake_case(str_from(setting->flag), buffer);
-    struct str word = { 0 };
+    struct str word = {};
     while (str_split_next(&rest, '_', &word)) {
         if (is_listed(word, words)) {
             return true;
@@ -258,7 +255,7 @@ static bool is_outside_training(const struct setting *setting)
 {
     char buffer[NAME_SIZE];
     struct str rest = snake_case(str_from(setting->flag), buffer);
-    struct str word = { 0 };
+    struct str word = {};
     while (str_split_next(&rest, '_', &word)) {
         if (word_phase(word) >= DATA_PHASE_TEST) {
             return true;

@@ -156,9 +156,15 @@ static void write_sources(struct inference *init)
     "(?:(?:\\1[ \\t].*|[ \\t\\r]*)\\n){0,20}?"                                         \
     "\\1[ \\t][^#\\n]*(?:save\\w*|deepcopy|copyfile|dump)\\("
 
+/* A program that saves every epoch chooses one when it loads it. A key of a loaded dict
+ * or an option is no such choice. */
+#define LOADS_BEST_EPOCH                                                               \
+    "\\bload\\w*\\(.*(?<![\\w.\"'])(?:self\\.)?(?i:best_?(?:epoch|step|iter(?:ation)?" \
+    "))\\b"
+
 static bool source_keeps_best(struct str source)
 {
-    return finds(SAVES_IF_BETTER, source)
+    return finds(SAVES_IF_BETTER, source) || finds(LOADS_BEST_EPOCH, source)
            || finds("(?:restore_best_weights|load_best_model_at_end|save_best_only)"
                     "[\"']? *[=:] *True",
                     source)
@@ -189,10 +195,34 @@ static const char *objective_read(struct inference *init, const char *metric)
     }
     /* A trial shows nothing if its last epoch was the best, or is restored in memory.
      */
-    return json_flag(seen, "keeps_best") || source_keeps_best(strbuf_str(&init->source))
+    return json_flag(seen, "keeps_best") || json_flag(seen, "decides_saves")
+                   || trainer_loads_best(init)
+                   || source_monitors(strbuf_str(&init->source), metric)
+                   || source_keeps_best(strbuf_str(&init->source))
                    || source_keeps_best(strbuf_str(&init->wrapped))
                ? "best"
                : "last";
+}
+
+/* Whether `winnow best --metric` would rank by a result. A sweep separates the series
+ * and folds only of its objective. */
+static bool
+can_rank_by(const struct inference *init, const char *name, const json_t *metric)
+{
+    const json_t *first = json_array_get(init->input.reports, 0);
+    const char *tried = json_text(json_object_get(first, "objective"), "metric");
+    /* Tables and sentences are parsed only if they have a metric of the sweep file. */
+    bool is_parsed = init->metrics.len > 0 || strcmp(tried, init->draft.metric) == 0
+                     || finds("[:=]", str_from(json_text(metric, "line")));
+    /* Several values beside a single result may be those of its folds. */
+    bool may_be_folds =
+        json_int(metric, "count") > 1
+        && json_int(observed_metric(init, init->objective.metric), "count") == 1;
+    return is_parsed && !may_be_folds && json_str(metric, "key") != NULL
+           && !json_flag(metric, "is_unread") && json_str(metric, "series") == NULL
+           && json_int(metric, "fits") <= 1
+           && (metric_goal_is_certain(str_from(name))
+               || metric_is_duration(str_from(name)));
 }
 
 /* Asks about a guess, and names the command that ranks by the next candidate. */
@@ -201,8 +231,6 @@ static void note_guess(struct inference *init, bool is_metric_open)
     struct draft *draft = &init->draft;
     const struct infer_result *result = init->result;
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
-    const char *rival = json_object_iter_key(
-        json_object_iter_next(result->metrics, json_object_iter(result->metrics)));
     bool known = false;
     strbuf_adds(&note, DRAFT_CHECK);
     if (is_metric_open) {
@@ -213,14 +241,19 @@ static void note_guess(struct inference *init, bool is_metric_open)
                     result->max ? "higher" : "lower", draft->metric,
                     result->max ? "min" : "max");
     }
-    if (is_metric_open && rival != NULL) {
-        strbuf_addf(&note, "To rank by another: winnow best %s --metric ", draft->name);
-        shell_word_add(rival, " ", &note);
-        bool max = metric_is_max(str_from(rival), &known);
-        known |= metric_is_duration(str_from(rival));
-        strbuf_adds(&note, !known ? " --goal max (or min)"
-                           : max  ? " --goal max"
-                                  : " --goal min");
+    const char *rival = NULL;
+    json_t *metric = NULL;
+    json_object_foreach(result->metrics, rival, metric)
+    {
+        if (is_metric_open && strcmp(rival, init->objective.metric) != 0
+            && can_rank_by(init, rival, metric)) {
+            strbuf_addf(&note, "To rank by another: winnow best %s --metric ",
+                        draft->name);
+            shell_word_add(rival, " ", &note);
+            strbuf_addf(&note, " --goal %s",
+                        metric_is_max(str_from(rival), &known) ? "max" : "min");
+            break;
+        }
     }
     const char *text = draft_keep(draft, "%s", strbuf_cstr(&note));
     vec_push(&draft->objective_notes, text);

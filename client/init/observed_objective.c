@@ -7,6 +7,7 @@
 
 #include "base/json_reader.h"
 #include "core/metric_name.h"
+#include "core/vocabulary.h"
 
 /* How likely a metric is the objective. Above SCORE_NAMED, each role adds a step, and
  * the guess from the source adds one. */
@@ -52,9 +53,11 @@ static bool is_training(const char *name)
            || is_of_one_batch(name);
 }
 
-/* `line` is where the program printed it. */
-static int score_name(const struct inference *init, const char *name, struct str line)
+/* `metric` is NULL unless a trial reported it. */
+static int
+score_name(const struct inference *init, const char *name, const json_t *metric)
 {
+    struct str line = str_from(json_text(metric, "line"));
     bool known = false;
     if (init->input.metric != NULL) {
         return strcmp(name, init->objective.metric) == 0 ? SCORE_STATED : SCORE_NONE;
@@ -69,6 +72,11 @@ static int score_name(const struct inference *init, const char *name, struct str
         role = printed;
     }
     if (role == METRIC_ROLE_RESULT && is_labelled_validation(name, line)) {
+        role = METRIC_ROLE_VALIDATION;
+    }
+    /* Only the name of its series shows a heading such as `Validation:`. */
+    if ((role == METRIC_ROLE_RESULT || (guessed && role == METRIC_ROLE_LOSS))
+        && name_phase(str_from(json_text(metric, "series"))) == DATA_PHASE_VALIDATION) {
         role = METRIC_ROLE_VALIDATION;
     }
     if (role > METRIC_ROLE_TRAINING && is_of_one_batch(name)) {
@@ -228,8 +236,7 @@ static int
 score_metric(const struct inference *init, const json_t *metrics, const json_t *metric)
 {
     const char *name = json_text(metric, "key");
-    int score = score_values(
-        metrics, metric, score_name(init, name, str_from(json_text(metric, "line"))));
+    int score = score_values(metrics, metric, score_name(init, name, metric));
     bool is_guess = strcmp(name, init->objective.metric) == 0;
     if (score < SCORE_STATED && counts_up(metric)) {
         return SCORE_NONE;
@@ -250,6 +257,37 @@ struct reported {
     int score;
 };
 
+/* Names cannot tell which of two results the author cares about, but a program that
+ * saves its model whenever one of them improves does. A test metric does not replace a
+ * validation metric. */
+static const json_t *follow_saves(const struct inference *init, struct reported found)
+{
+    const json_t *chosen = found.best;
+    int least = SCORE_NAMED;
+    /* A framework's logger prints no curve, but the source names the metric. */
+    bool is_guess_monitored =
+        source_monitors(strbuf_str(&init->source), init->objective.metric);
+    if (found.score >= SCORE_SUMMARY
+        || (!is_guess_monitored
+            && !json_is_false(json_object_get(found.best, "decides_saves")))) {
+        return chosen;
+    }
+    for (size_t i = 0; i < json_array_size(found.metrics); i++) {
+        const json_t *metric = json_array_get(found.metrics, i);
+        int score = score_metric(init, found.metrics, metric);
+        bool is_test = score >= SCORE_TESTED && score < SCORE_VALIDATED;
+        bool decides = is_guess_monitored
+                           ? str_eq_c(name_of(metric), init->objective.metric)
+                           : json_flag(metric, "decides_saves");
+        if (decides && score >= least && !is_training(json_text(metric, "key"))
+            && !(is_test && found.score >= SCORE_VALIDATED)) {
+            chosen = metric;
+            least = score + 1;
+        }
+    }
+    return chosen;
+}
+
 static struct reported find_reported(const struct inference *init, const json_t *report)
 {
     struct reported found = { .metrics = json_object_get(report, "metrics") };
@@ -263,6 +301,7 @@ static struct reported find_reported(const struct inference *init, const json_t 
             found.score = score;
         }
     }
+    found.best = follow_saves(init, found);
     return found;
 }
 
@@ -347,7 +386,9 @@ struct unread {
     int score;
 };
 
-#define NUMBER_PATTERN "-?[0-9]+\\.[0-9]+(?:e[-+]?[0-9]+)?"
+/* Not an integer, which may be a count. */
+#define NUMBER_PATTERN                                                                 \
+    "[-+]?(?:\\d+(?=[.eE])(?:\\.\\d+)?(?:[eE][-+]?\\d+)?|(?i:nan|inf))"
 
 /* Some programs end by printing their result without a name. */
 static struct unread find_bare_number(struct inference *init, const json_t *report)
@@ -371,7 +412,7 @@ score_in_file(const struct inference *init, const json_t *file, const char *name
 {
     int score = metric_is_row_of(str_from(init->input.metric), str_from(name))
                     ? SCORE_STATED
-                    : score_name(init, name, STR_LIT(""));
+                    : score_name(init, name, NULL);
     if (!json_flag(file, "has_settings") || score == SCORE_STATED) {
         return score;
     }
@@ -389,7 +430,7 @@ static struct unread find_unread(struct inference *init, const json_t *report)
     if (tested != NULL && init->objective.metric[0] != '\0') {
         best = (struct unread){ "pattern", json_text(tested, "pattern"),
                                 json_str(tested, "metric"),
-                                score_name(init, init->objective.metric, STR_LIT("")) };
+                                score_name(init, init->objective.metric, NULL) };
     }
     for (size_t i = 0; i < json_array_size(files); i++) {
         const json_t *file = json_array_get(files, i);
@@ -527,6 +568,21 @@ static void offer_the_rest(struct inference *init, struct reported found)
     }
 }
 
+/* The first trial's metrics remain choices, although the sweep reads another source. */
+static void offer_replaced(struct inference *init, struct reported replaced)
+{
+    for (size_t i = 0; i < json_array_size(replaced.metrics); i++) {
+        const json_t *metric = json_array_get(replaced.metrics, i);
+        const char *name = json_text(metric, "key");
+        if (json_object_get(init->result->metrics, name) == NULL
+            && score_metric(init, replaced.metrics, metric) > SCORE_NONE) {
+            list_metric(init->result->metrics, metric);
+            json_put_bool(json_object_get(init->result->metrics, name), "is_unread",
+                          true);
+        }
+    }
+}
+
 /* Returns false unless the user has chosen a number that no metric has. */
 static bool use_unread_number(struct inference *init)
 {
@@ -558,20 +614,23 @@ bool observed_objective(struct inference *init)
         return false;
     }
     struct reported better = find_reported(init, second);
+    struct reported replaced = {};
     if (better.best != NULL && better.score >= found.score) {
         use_source(init, unread);
+        replaced = found;
         found = find_reported(init, second);
         found = found.best != NULL ? found : better;
     } else if (is_interrupted && unread.score > found.score && unread.metric != NULL) {
         use_source(init, unread);
         json_put(init->result->metrics, init->objective.metric,
                  json_object_with("line", unread.path));
-        list_metrics(init, found);
+        offer_replaced(init, found);
         return false;
     }
     if (found.best != NULL) {
         use_metric(init, found);
     }
+    offer_replaced(init, replaced);
     bool is_complete = first != NULL && !init->result->is_cut_short;
     if (init->input.metric != NULL
             ? first != NULL && strcmp(init->input.metric, RUN_TIME_METRIC) == 0

@@ -28,7 +28,7 @@ static bool is_private(const struct inference *init, const char *given)
         AUTO_FREE char *head = mem_strndup(path, (size_t)(part.ptr - path) + part.len);
         AUTO_FREE char *full = fsx_path_join(init->top, head);
         if (!str_eq_c(part, ".") && fsx_exists(full)) {
-            enum entry_size size = entry_size_of(init->top, head, &(uint64_t){ 0 });
+            enum entry_size size = entry_size_of(init->top, head, &(uint64_t){});
             if (size != SIZE_LARGE
                 || !fsx_is_dir(full)) { /* else its entries are placed singly */
                 return size == SIZE_SMALL;
@@ -113,7 +113,7 @@ static bool is_created_with_parents(const struct inference *init,
                                     const struct setting *setting)
 {
     struct str uses = str_from(setting->uses);
-    struct str line = { 0 };
+    struct str line = {};
     while (str_split_next(&uses, '\n', &line)) {
         struct str name = str_trim(str_sub(line, 0, str_chr(line, '=')));
         char *AUTO_FREE calls =

@@ -20,7 +20,7 @@ static enum err_code run_in_environment(const struct program *program,
                                         struct strbuf *output,
                                         struct err *err)
 {
-    AUTO_VEC VEC(const char *) environment = { 0 };
+    AUTO_VEC VEC(const char *) environment = {};
     for (size_t i = 0; i < program->environment_len; i++) {
         vec_push(&environment, program->environment[i]);
     }
@@ -50,7 +50,7 @@ enum err_code probe_command(const struct program *program,
     json_t *run = json_object_get(program->outputs, strbuf_cstr(&key));
     strbuf_reset(output);
     if (run == NULL) {
-        struct err why = { 0 };
+        struct err why = {};
         run = json_object();
         json_put_i64(run, "code", run_in_environment(program, *command, output, &why));
         json_put(run, "error", json_string_nocheck(why.msg));
@@ -77,9 +77,12 @@ enum err_code probe_run(const struct program *program,
         return code;
     }
     char *AUTO_FREE entry = mem_printf("%s/winnow/_probe/__main__.py", directory);
-    AUTO_VEC VEC(const char *) argv = { 0 };
-    vec_push(&argv,
-             python_is_interpreter(program->words[0]) ? program->words[0] : "python3");
+    AUTO_VEC VEC(const char *) argv = {};
+    for (size_t i = 0; i < program->launcher_len; i++) {
+        vec_push(&argv, program->words[i]);
+    }
+    const char *first = text_or(program->words[program->launcher_len], "");
+    vec_push(&argv, python_is_interpreter(first) ? first : "python3");
     vec_push(&argv, "-B");
     vec_push(&argv, entry);
     for (size_t i = 0; arguments[i] != NULL; i++) {

@@ -62,7 +62,7 @@ static void prepare_manager(struct probe_copy *copy, const struct program *progr
     }
     if (found.manager != NULL) {
         AUTO_FREE char *dir = fsx_path_join(copy->project, found.dir);
-        AUTO_VEC VEC(const char *) argv = { 0 };
+        AUTO_VEC VEC(const char *) argv = {};
         AUTO_STRBUF struct strbuf output = STRBUF_INIT(YAML_BYTES_MAX);
         const char *const start[] = { "/bin/sh", "-c", "cd \"$0\" && exec \"$@\"", dir,
                                       found.manager->program };
@@ -98,7 +98,7 @@ make_copy(struct probe_copy *copy, const struct program *program, struct err *er
                                         .directory = copy->project,
                                         .link_path = copy->installed,
                                         .growing = { copy->temporary } };
-    CLEANUP(copy_plan_fini) struct copy_plan plan = { .entries = { 0 } };
+    CLEANUP(copy_plan_fini) struct copy_plan plan = { .entries = {} };
     AUTO_FREE char *top = fsx_path_join(copy->temporary, "copy");
     ancestors_init(&copy->ancestors, top,
                    strcmp(copy->project, "/") != 0 ? copy->project : NULL);

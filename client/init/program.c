@@ -62,7 +62,7 @@ enum err_code program_help(const struct program *program,
                                         "PYTHONDONTWRITEBYTECODE=1",
                                         NULL };
     struct strbuf AUTO_STRBUF raw = STRBUF_INIT(HELP_BYTES_MAX);
-    VEC(const char *) argv = { 0 };
+    VEC(const char *) argv = {};
     for (size_t i = 0;
          program->words[i] != NULL && (!request->bare || i < program->len); i++) {
         vec_push(&argv, program->words[i]);
@@ -217,7 +217,7 @@ static enum err_code probe_script(const struct program *program,
     if (!fsx_exists(script)) {
         return err_set(err, ERR_NOTFOUND, "'%s' does not exist", script);
     }
-    AUTO_VEC VEC(const char *) arguments = { 0 };
+    AUTO_VEC VEC(const char *) arguments = {};
     vec_push(&arguments, module);
     vec_push(&arguments, script);
     vec_push(&arguments, detail);
@@ -234,7 +234,7 @@ program_source(const struct program *program, const char *modules, struct strbuf
     const char *last = program->words[program->len - 1];
     json_t *facts = NULL;
     if (program_is_python(program)) {
-        struct err why = { 0 };
+        struct err why = {};
         enum err_code code = probe_script(program, "describe", modules, &facts, &why);
         if (code != ERR_OK && code != ERR_NOTFOUND && code != ERR_DENIED) {
             facts = json_object();

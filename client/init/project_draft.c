@@ -95,8 +95,8 @@ static char *find_too_large(const struct inference *init)
         const struct sweep_spec spec = { .project = { .workdir = unconst(init->workdir),
                                                       .freeze = true } };
         const struct copy_source source = { .spec = &spec, .directory = init->top };
-        CLEANUP(copy_plan_fini) struct copy_plan plan = { .entries = { 0 } };
-        struct err ignored = { 0 };
+        CLEANUP(copy_plan_fini) struct copy_plan plan = { .entries = {} };
+        struct err ignored = {};
         IGNORE_ERR(copy_plan_update(&plan, &source, &ignored), "trials will report it");
         json_put(known, "too_large", json_utf8(text_or(plan.too_large, "")));
     }

@@ -186,10 +186,11 @@ void resume_find(struct inference *init)
     find_repeated_epochs(init);
 }
 
-static bool imports_local_module(const char *script, struct str text)
+bool source_imports_local_module(const char *script, struct str text)
 {
-    AUTO_COMPILED struct pattern *import =
-        find_compile("(?m)^[ \\t]*(?:from|import) +(?<module>\\w*)");
+    AUTO_COMPILED struct pattern *import = find_compile(
+        "(?m)(?:(?:^|;)[ \\t]*(?:from|import) +|\\G[\\w.]*(?: as \\w+)?, *)"
+        "(?<module>\\w*)");
     int directory_len = (int)(text_base_name(script) - script);
     for (struct pattern_match match = { .end = 0 }; find_next(import, text, &match);) {
         AUTO_FREE char *package =
@@ -214,7 +215,7 @@ bool resume_is_conceivable(const struct program *program)
     return finds("(?i)checkpoint|ckpt|snapshot|resum|restore|lightning", text)
            || (finds("load", text)
                && finds("exists|is_?file|is_?dir|glob|listdir|except", text))
-           || imports_local_module(script, text);
+           || source_imports_local_module(script, text);
 }
 
 /* The first existing file that matches; NULL if there is none. */
@@ -245,6 +246,17 @@ const char *resume_find_leftover(struct inference *init)
              found == NULL && (path = facts_file(init, keys[k], i)) != NULL; i++) {
             found = find_existing(init, path);
         }
+    }
+    return found;
+}
+
+bool resume_is_shared(struct inference *init)
+{
+    bool found = false;
+    const char *path = nullptr;
+    for (size_t i = 0; (path = facts_file(init, "resumed", i)) != nullptr; i++) {
+        /* An unknown directory is most likely one for each trial. */
+        found |= !finds("^(?:[*/~]|\\.\\./)|\\*/|\\{", str_from(path));
     }
     return found;
 }

@@ -28,7 +28,7 @@ enum err_code script_exec(char *const *words, struct err *err)
     while (words[assignments] != NULL && strchr(words[assignments], '=') != NULL) {
         assignments++;
     }
-    AUTO_VEC VEC(char *) argv = { 0 };
+    AUTO_VEC VEC(char *) argv = {};
     char *const *word = words + assignments;
     for (; *word != NULL && !is_target(word); word++) {
         vec_push(&argv, *word);
@@ -77,7 +77,7 @@ enum err_code script_check(const struct command_template *command,
         || strcmp(command_word(command, at + 1), "script") != 0) {
         return ERR_OK;
     }
-    AUTO_VEC VEC(const char *) arguments = { 0 };
+    AUTO_VEC VEC(const char *) arguments = {};
     vec_push(&arguments, "constants");
     vec_push(&arguments, NULL); /* the path */
     for (at += 2;
@@ -87,7 +87,7 @@ enum err_code script_check(const struct command_template *command,
         }
     }
     vec_push(&arguments, NULL);
-    AUTO_VEC VEC(char *) words = { 0 };
+    AUTO_VEC VEC(char *) words = {};
     for (; at < len; at++) {
         vec_push(&words, unconst(command_word(command, at)));
     }
@@ -102,7 +102,7 @@ enum err_code script_check(const struct command_template *command,
         file[0] == '/' ? mem_strdup(file) : fsx_path_join(folder, file);
     arguments.ptr[1] = path;
     AUTO_JSON json_t *result = NULL;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     /* The interpreter or the file may exist only on agents, where trials check again.
      */
     if (probe_run(&program, arguments.ptr, STR_LIT(""), &result, &ignored) != ERR_OK
@@ -131,7 +131,7 @@ static enum err_code run_copy_step(const char *const *arguments,
 /* Copies `root` to `path` so that `files` are not links, and adds `linked`. */
 static enum err_code copy_directory(json_t *copy, struct err *err)
 {
-    AUTO_VEC VEC(char *) files = { 0 };
+    AUTO_VEC VEC(char *) files = {};
     for (size_t i = 0; facts_item(copy, "files", i) != NULL; i++) {
         vec_push(&files, unconst(facts_item(copy, "files", i)));
     }
@@ -139,7 +139,7 @@ static enum err_code copy_directory(json_t *copy, struct err *err)
                                                   .writes_len = files.len } };
     const struct copy_source source = { .spec = &spec,
                                         .directory = json_text(copy, "root") };
-    CLEANUP(copy_plan_fini) struct copy_plan plan = { .entries = { 0 } };
+    CLEANUP(copy_plan_fini) struct copy_plan plan = { .entries = {} };
     AUTO_STRBUF struct strbuf linked = STRBUF_INIT(YAML_BYTES_MAX);
     if (work_copy_export(&source, json_text(copy, "path"), &plan, err) != ERR_OK) {
         return err->code;

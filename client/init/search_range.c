@@ -497,8 +497,12 @@ static enum err_code put_typed_items(const struct setting *setting,
         struct str item = range->items.ptr[i];
         AUTO_FREE char *word = mem_strndup(item.ptr, item.len);
         double number = 0;
-        if (word[0] != '[' && check_value(setting, item, err) != ERR_OK) {
-            return err->code;
+        for (struct str rest = item, part = item;
+             word[0] != '['
+             && str_split_next(&rest, setting->spreads ? ' ' : '\0', &part);) {
+            if (part.len > 0 && check_value(setting, part, err) != ERR_OK) {
+                return err->code;
+            }
         }
         strbuf_adds(value, i > 0 ? ", " : "{choice: [");
         if (word[0] == '['

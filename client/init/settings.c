@@ -6,7 +6,7 @@
 
 void settings_init(struct settings *settings)
 {
-    *settings = (struct settings){ .list = { 0 } };
+    *settings = (struct settings){ .list = {} };
     arena_init(&settings->texts, SIZE_MAX); /* the inputs are bounded */
 }
 
@@ -119,7 +119,7 @@ size_t setting_parts(struct str text, struct str *parts, size_t max)
     }
     char sep = str_chr(text, ',') < text.len ? ',' : ' ';
     size_t len = 0;
-    struct str part = { 0 };
+    struct str part = {};
     while (len < max && str_split_next(&text, sep, &part)) {
         part = without_quotes(part);
         if (part.len > 0) {

@@ -45,8 +45,8 @@ static char *const *read_assignments(struct shell_line *line, char *const *words
 /* Removes a word's quotes, unless the shell would expand it. */
 static char *read_word(struct draft *draft, struct shell_line *line, struct str word)
 {
-    CLEANUP(split_words_fini) struct split_words split = { 0 };
-    struct err ignored = { 0 };
+    CLEANUP(split_words_fini) struct split_words split = {};
+    struct err ignored = {};
     size_t at = 0;
     if (finds("^[\\w./=-]*choice\\([^$`]*\\)$", word)) {
         return unconst(draft_keep(draft, "%.*s", STR_ARG(word)));

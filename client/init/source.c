@@ -152,7 +152,7 @@ void source_describe(struct str source, struct settings *settings)
 {
     for (size_t i = 0; i < settings->list.len; i++) {
         struct setting *setting = &settings->list.ptr[i];
-        struct str args = { 0 };
+        struct str args = {};
         if (setting->form != FORM_PLAIN
             && find_declared(source, setting->flag, &args)) {
             describe(settings, setting, source, args);
@@ -198,7 +198,7 @@ struct usage source_read(struct str source, struct settings *out)
 
 struct start source_start_other(struct str source)
 {
-    struct str line = { 0 };
+    struct str line = {};
     struct start start = { .kind = START_NO_ARGUMENTS };
     while (str_split_next(&source, '\n', &line)) {
         struct str code = str_trim(line);
@@ -216,12 +216,4 @@ struct start source_start_other(struct str source)
         }
     }
     return start;
-}
-
-bool source_uses_gpu(struct str source)
-{
-    return finds("\\bcuda\\b|\\bgpu_hist\\b|\\b(?:import|from) "
-                 "(?:tensorflow|keras|jax|flax|cupy|"
-                 "lightning|pytorch_lightning|transformers|accelerate|fastai)\\b",
-                 source);
 }

@@ -156,7 +156,7 @@ static enum metric_origin origin_of_call(struct str line, struct str *arguments_
 {
     for (size_t i = 0; i < ARRAY_LEN(logging_calls); i++) {
         struct str calls = str_from(logging_calls[i].calls);
-        struct str call = { 0 };
+        struct str call = {};
         while (str_split_next(&calls, '|', &call)) {
             size_t at = str_find(line, call);
             if (at < line.len) {
@@ -182,9 +182,9 @@ static struct str leading_name(struct str text)
 static void find_logged_variables(struct scan *scan)
 {
     struct str rest = scan->source;
-    struct str line = { 0 };
+    struct str line = {};
     while (str_split_next(&rest, '\n', &line)) {
-        struct str arguments = { 0 };
+        struct str arguments = {};
         enum metric_origin origin = origin_of_call(line, &arguments);
         size_t unpacked = str_find(arguments, STR_LIT("**"));
         if (str_at(arguments, 0) == '{' && unpacked < arguments.len) {
@@ -201,7 +201,7 @@ static void find_logged_variables(struct scan *scan)
 
 static enum metric_origin origin_of(const struct scan *scan, struct str line)
 {
-    struct str arguments = { 0 };
+    struct str arguments = {};
     enum metric_origin origin = origin_of_call(line, &arguments);
     for (int i = ORIGIN_NR - 1; i > ORIGIN_UNKNOWN && origin == ORIGIN_UNKNOWN; i--) {
         if (map_str_has(&scan->logged[i], leading_name(str_trim(line)))) {
@@ -297,7 +297,7 @@ static void scan_source(struct scan *scan)
     struct pattern *AUTO_COMPILED training =
         find_compile("(?i)(?:[^a-z]|\\\\n)train(?:ing)?[^a-z_]");
     struct str rest = scan->source;
-    struct str line = { 0 };
+    struct str line = {};
     scan->labels = labels;
     scan->keys = keys;
     scan->held_out = held_out;
@@ -394,7 +394,7 @@ find_listed(const json_t *facts, const char *list, struct inferred_objective *ou
         if (!known && !json_flag(metric, "sure")) {
             continue;
         }
-        struct str arguments = { 0 };
+        struct str arguments = {};
         enum metric_origin origin =
             origin_of_call(str_from(json_str(metric, "line")), &arguments);
         (void)snprintf(out->metric, sizeof out->metric, "%s",
@@ -419,7 +419,7 @@ find_indirect(const struct scan *scan, enum rank best, struct inferred_objective
                && find_listed(scan->facts, "implied_metrics", out));
 }
 
-struct inferred_objective source_objective(struct str source, const json_t *facts)
+static struct inferred_objective choose_by_names(struct str source, const json_t *facts)
 {
     struct inferred_objective guess = { .origin = ORIGIN_OUTPUT };
     struct scan scan = { .source = source, .facts = facts };
@@ -444,5 +444,80 @@ struct inferred_objective source_objective(struct str source, const json_t *fact
     guess.sure = best->rank >= RANK_TEST
                  || (scan.len == 1 && !is_training && best->origin != ORIGIN_UNKNOWN);
     list_others(&scan, best, &guess);
+    return guess;
+}
+
+/* Reads the arguments of a ModelCheckpoint of Keras or Lightning. The name is empty
+ * unless it keeps the best model by a result of neither the training nor the test data.
+ */
+static struct candidate read_monitor(struct str source, struct str arguments)
+{
+    struct pattern_match match;
+    bool is_keras = finds("\\bsave_best_only *= *True", arguments);
+    if ((!is_keras && !str_contains(source, "lightning"))
+        || !find("\\bmonitor *= *[\"'](?<name>[\\w@/.-]+)[\"']", arguments, &match)) {
+        return (struct candidate){};
+    }
+    struct candidate kept = { .name = match.groups[0],
+                              .origin = is_keras ? ORIGIN_OUTPUT : ORIGIN_LIGHTNING };
+    bool known = false;
+    bool is_named_max = metric_is_max(kept.name, &known);
+    /* Without a mode, Lightning minimises and Keras goes by the name. */
+    kept.goal_known = finds("\\bmode *= *[\"']m(?:in|ax)", arguments)
+                      || (!is_keras && !finds("\\bmode *=", arguments));
+    kept.max =
+        kept.goal_known ? finds("\\bmode *= *[\"']max", arguments) : is_named_max;
+    enum metric_role role = metric_role_of(kept.name);
+    bool is_result =
+        role == METRIC_ROLE_VALIDATION
+        || (!is_keras && (role == METRIC_ROLE_RESULT || role == METRIC_ROLE_UNKNOWN));
+    bool keeps_worst = metric_goal_is_certain(kept.name) && kept.max != is_named_max;
+    /* Keras has this old name only if the model is compiled with it. */
+    bool is_absent = is_keras && str_eq_c(kept.name, "val_acc")
+                     && !finds("metrics *=.*[\"']acc[\"']", source);
+    return is_result && !keeps_worst && !is_absent ? kept : (struct candidate){};
+}
+
+/* The name is empty if there is none, or if several metrics each keep a model. */
+static struct candidate find_monitor(struct str source)
+{
+    struct pattern *AUTO_COMPILED call =
+        find_compile("ModelCheckpoint(?<arguments>\\((?:[^()]++|(?&arguments))*\\))");
+    struct candidate found = {};
+    for (struct pattern_match match = {}; find_next(call, source, &match);) {
+        struct candidate next = read_monitor(source, match.groups[0]);
+        if (next.name.len > 0 && found.name.len > 0 && !str_eq(next.name, found.name)) {
+            return (struct candidate){};
+        }
+        found = next.name.len > 0 ? next : found;
+    }
+    return found;
+}
+
+bool source_monitors(struct str source, const char *metric)
+{
+    struct str name = find_monitor(source).name;
+    return name.len > 0 && str_eq_c(name, metric);
+}
+
+/* Only the metric by which a program keeps its model has that model's value. */
+struct inferred_objective source_objective(struct str source, const json_t *facts)
+{
+    const struct inferred_objective named = choose_by_names(source, facts);
+    struct candidate monitor = find_monitor(source);
+    if (monitor.name.len == 0) {
+        return named;
+    }
+    struct inferred_objective guess = named;
+    if (!str_eq_c(monitor.name, named.metric) || named.origin == ORIGIN_UNKNOWN) {
+        guess = (struct inferred_objective){ .origin = monitor.origin };
+        (void)snprintf(guess.metric, sizeof guess.metric, "%.*s",
+                       STR_ARG(monitor.name));
+        (void)snprintf(guess.others, sizeof guess.others, "%s",
+                       named.origin == monitor.origin ? named.metric : "");
+    }
+    guess.max = monitor.max;
+    guess.goal_known = monitor.goal_known;
+    guess.sure = true;
     return guess;
 }

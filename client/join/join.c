@@ -66,7 +66,8 @@ join_at(struct attempt *attempt, const char *endpoint, struct err *err)
     struct client *client = NULL;
     struct client_config config = { .endpoint = endpoint,
                                     .keys = &attempt->token_keys,
-                                    .timeout_ms = RESPONSE_MS };
+                                    .timeout_ms = RESPONSE_MS,
+                                    .accepts_any_version = true };
     enum err_code code = client_open(&config, &client, err);
     if (code == ERR_OK) {
         code = request_join(client, &attempt->out->keys, err);
@@ -114,7 +115,7 @@ join_anywhere(struct attempt *attempt, bool *retryable, struct err *err)
             }
             return code;
         }
-        *err = (struct err){ 0 };
+        *err = (struct err){};
         code = join_at(attempt, endpoint, err);
         if (code == ERR_OK || attempt->final) {
             return code;
@@ -157,10 +158,11 @@ static enum err_code join_with_retries(struct attempt *attempt, struct err *err)
 static enum err_code try_key(const struct keys_agent *keys, const char *endpoint)
 {
     struct client *client = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     struct client_config config = { .endpoint = endpoint,
                                     .keys = keys,
-                                    .timeout_ms = RESPONSE_MS };
+                                    .timeout_ms = RESPONSE_MS,
+                                    .accepts_any_version = true };
     enum err_code code = client_open(&config, &client, &err);
     client_close(client);
     return code;
@@ -236,7 +238,7 @@ check_token(struct attempt *attempt, const char *token_path, struct err *err)
     config.warn("ignoring the token: this agent keeps its saved key, and runs the same "
                 "users' sweeps as before");
     attempt->out->endpoint = mem_take(&endpoint);
-    *err = (struct err){ 0 };
+    *err = (struct err){};
     return ERR_OK;
 }
 
@@ -248,7 +250,7 @@ static enum err_code save_key(const struct joined *joined, struct err *err)
 
 void joined_save(const struct joined *joined, warn_fn *warn)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *path =
         joined->work_dir != NULL ? access_path(joined->work_dir) : NULL;
     if (path != NULL && !fsx_exists(path) && save_key(joined, &err) != ERR_OK) {

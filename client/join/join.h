@@ -31,9 +31,8 @@ struct joined {
 /* Locks a work-dir and uses its saved key if the token's coordinator accepts it; else
  * joins. Blocks, and reports through `warn` while it retries. ERR_INVALID: malformed
  * token; ERR_DENIED: the coordinator rejected it; ERR_TIMEOUT: no response. */
-enum err_code join_run(const struct join_config *config,
-                       struct joined *out,
-                       struct err *err) MUST_USE;
+enum err_code
+join_run(const struct join_config *config, struct joined *out, struct err *err);
 
 /* Saves address and key again if the work-dir was cleaned. */
 void joined_save(const struct joined *joined, warn_fn *warn);

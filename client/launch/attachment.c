@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
@@ -204,21 +205,12 @@ attach(struct attachment *self, struct client *client, struct err *err)
     enum err_code code = open_page(self, err);
     const char *http = self->page != NULL ? "none" : self->config.http;
     code = code == ERR_OK ? send_attach(self, client, http, quota, err) : code;
-    if (quota > 0 && (code == ERR_USAGE || code == ERR_UNSUPPORTED)) {
-        quota = 0;
-        code = send_attach(self, client, http, quota, err);
-        if (code != ERR_USAGE) {
-            self->config.warn("--artifact-quota has no effect, because the home's "
-                              "coordinator is of an earlier release");
-        }
-    }
     if (code == ERR_EXISTS
         && state->connections > 0) { /* the page's port is taken now */
         self->config.warn("%s; continuing without the web page", err->msg);
         code = send_attach(self, client, "none", quota, err);
     }
-    state->is_older = code == ERR_UNSUPPORTED;
-    if (code != ERR_OK && !state->is_older) {
+    if (code != ERR_OK) {
         if (is_transient(code)) {
             client_close(client);
         } else {
@@ -234,7 +226,6 @@ attach(struct attachment *self, struct client *client, struct err *err)
     state->connections++;
     state->has_started =
         self->child != 0 && self->child == json_int(self->response, "pid");
-    state->gives_tasks = json_flag(self->response, "gives_tasks");
     state->is_on_demand = json_flag(self->response, "on_demand");
     state->has_shared_pools = json_flag(self->response, "shared_pools");
     state->http =
@@ -318,7 +309,7 @@ enum err_code attachment_connect(struct attachment *self, struct err *err)
             note_ms = waited_ms + REMIND_MS;
         }
         clock_sleep_ms(pause_ms);
-        pause_ms = 2 * pause_ms < RETRY_MS_MAX ? 2 * pause_ms : RETRY_MS_MAX;
+        pause_ms = MIN_OF(2 * pause_ms, RETRY_MS_MAX);
     }
     return err->code;
 }
@@ -438,7 +429,7 @@ bool attachment_close(struct attachment *self)
         ui_stop(
             self->page); /* first, because the coordinator waits for its connections */
     }
-    bool is_last = self->client != NULL && !self->state.is_older && release(self);
+    bool is_last = self->client != NULL && release(self);
     set_client(self, NULL);
     if (is_last) {
         await_exit(self);

@@ -47,7 +47,7 @@ struct attachment *attachment_create(const struct attachment_config *config) MUS
 /* Connects to the home's coordinator, and starts one if there is none. Does nothing
  * while it is connected. The first call gives up on a home that stays locked, and later
  * ones keep trying until attachment_cancel. */
-enum err_code attachment_connect(struct attachment *self, struct err *err) MUST_USE;
+enum err_code attachment_connect(struct attachment *self, struct err *err);
 
 /* Connects if necessary, and sends one request with `data`. ERR_CLOSED: the coordinator
  * has disappeared or does not respond, and may have carried it out. ERR_AGAIN: after
@@ -57,19 +57,18 @@ enum err_code attachment_send(struct attachment *self,
                               const json_t *args,
                               struct str data,
                               json_t **out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* The same, until it has a response. For requests that can be repeated. */
 enum err_code attachment_request(struct attachment *self,
                                  const char *verb,
                                  const json_t *args,
                                  json_t **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* A `hold` request of a command that is ending: it does not connect, and waits for a
  * limited time. */
-enum err_code attachment_send_last(struct attachment *self,
-                                   const json_t *args,
-                                   json_t **out) MUST_USE;
+enum err_code
+attachment_send_last(struct attachment *self, const json_t *args, json_t **out);
 
 /* Prints a line when the home's disk has become full, or has free space again. */
 void attachment_report_disk(struct attachment *self, bool is_full);
@@ -86,18 +85,15 @@ struct attachment_state {
     bool is_disk_full;    /* as last reported */
     bool has_started;     /* this command started the coordinator */
     bool is_on_demand;
-    bool has_shared_pools; /* the home has pools of `winnow coordinator` */
-    bool gives_tasks;      /* see coordinator/hold_tasks.h */
-    bool is_remote;        /* the coordinator runs on another machine */
-    bool is_older;         /* an earlier release, which has only the `guest` request */
-    const char *http;      /* "HOST:PORT" of the web page; NULL: there is none */
+    bool has_shared_pools;     /* the home has pools of `winnow coordinator` */
+    bool is_remote;            /* the coordinator runs on another machine */
+    const char *http;          /* "HOST:PORT" of the web page; NULL: there is none */
     const json_t *interrupted; /* sweeps that it could adopt, as {"id", "name"} */
     const struct control_address *address; /* NULL: it is not connected now */
 };
 struct attachment_state attachment_state(const struct attachment *self);
 
-/* Prints those of a response; see hold_put_warnings. Older coordinators send only
- * lines of their log. */
+/* Prints those of a response; see hold_put_warnings. */
 void attachment_print_warnings(const json_t *response, warn_fn *warn);
 
 /* Ends the hold. If that ends the coordinator, waits until it has released the home,
@@ -113,7 +109,7 @@ bool attachment_close(struct attachment *self);
 enum err_code coordinator_process_start(const struct attachment_config *config,
                                         const _Atomic bool *is_cancelled,
                                         pid_t *pid_out,
-                                        struct err *err) MUST_USE;
+                                        struct err *err);
 /* In that process: lets coordinator_process_start return `result`. */
 void coordinator_process_report(const char *home, const struct err *result);
 /* Copies COORDINATOR_ERRORS_FILE to stderr. */

@@ -30,8 +30,8 @@ enum err_code coordinator_job_describe(const struct pool_spec *pool,
                                        struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    AUTO_VEC VEC(char *) words = { 0 };
-    struct split_words given = { .list = { 0 } };
+    AUTO_VEC VEC(char *) words = {};
+    struct split_words given = { .list = {} };
     size_t at = 0;
     AUTO_POOL_DESCRIPTION struct pool_description program = pool_describe(pool, NULL);
     if (pool->time_ms == 0 && (program.features & POOL_HAS_DEFAULT_TIME) == 0) {

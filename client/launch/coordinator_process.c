@@ -74,8 +74,8 @@ static enum err_code spawn(const struct attachment_config *config,
                            pid_t *pid_out,
                            struct err *err)
 {
-    words argv = { 0 };
-    AUTO_VEC words envp = { 0 };
+    words argv = {};
+    AUTO_VEC words envp = {};
     char *program = NULL;
     IGNORE_ERR(fsx_real_path("/proc/self/exe", &program, NULL),
                "see become_coordinator");

@@ -11,13 +11,11 @@
 #define DIRECTORY        "command"
 #define STATUS_BYTES_MAX 16
 
-/* Earlier releases had one lease for the home. */
 static char *lease_dir(const char *home, const struct launch *launch)
 {
     AUTO_FREE char *all = fsx_path_join(home, DIRECTORY);
-    AUTO_FREE char *own = fsx_path_join(all, launch->sweep_id);
     network_fs_refresh(all);
-    return fsx_exists(own) ? mem_take(&own) : mem_take(&all);
+    return fsx_path_join(all, launch->sweep_id);
 }
 
 enum err_code

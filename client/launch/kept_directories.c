@@ -47,7 +47,7 @@ static bool call_program(const struct pool_spec *pool,
     AUTO_STRBUF struct strbuf output = STRBUF_INIT(CAUSE_BYTES_MAX);
     const char *const argv[] = { program, verb, job, NULL };
     const struct command command = { argv, .timeout_ms = CALL_MS };
-    struct err err = { 0 };
+    struct err err = {};
     if (command_run(&command, &output, &err) != ERR_OK) {
         warn("the directory of job %s stays: %s", job, err.msg);
     }

@@ -53,7 +53,7 @@ struct pool_spec;
 enum err_code coordinator_job_describe(const struct pool_spec *pool,
                                        const char *args,
                                        char **out,
-                                       struct err *err) MUST_USE;
+                                       struct err *err);
 
 /* Shell lines that give a job of the pool a standby (standby.c); owned. */
 char *coordinator_job_standby_lines(const char *home, const char *launch_id) MUST_USE;
@@ -61,22 +61,19 @@ char *coordinator_job_standby_lines(const char *home, const char *launch_id) MUS
 /* Submits job number launch->job_number + 1 and records it; `home` is absolute.
  * ERR_AGAIN: the user has reached a submit limit. After an error the launch is as
  * before. */
-enum err_code coordinator_job_submit(const char *home,
-                                     struct launch *launch,
-                                     struct err *err) MUST_USE;
+enum err_code
+coordinator_job_submit(const char *home, struct launch *launch, struct err *err);
 /* Has the batch system run the job that this process is in once more. */
-enum err_code coordinator_job_requeue(const struct launch *launch,
-                                      struct err *err) MUST_USE;
+enum err_code coordinator_job_requeue(const struct launch *launch, struct err *err);
 struct resources;
 /* Asks the batch system whether it accepts the pool's jobs for such trials, without
  * starting one. ERR_STATE: it does not. ERR_AGAIN: not now. Pools without `check` pass.
  */
 enum err_code pool_check_request(const char *pool_text,
                                  const struct resources *need,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Cancels the newest job. */
-enum err_code coordinator_job_cancel(const struct launch *launch,
-                                     struct err *err) MUST_USE;
+enum err_code coordinator_job_cancel(const struct launch *launch, struct err *err);
 
 /* The same if it is still queued. */
 void coordinator_job_withdraw(const struct launch *launch);
@@ -92,7 +89,7 @@ struct coordinator_job_status {
 /* Of the newest job. */
 enum err_code coordinator_job_status(const struct launch *launch,
                                      struct coordinator_job_status *out,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 /* "the coordinator's job 17 is queued (Priority)"; owned. */
 char *coordinator_job_status_text(const struct coordinator_job_status *status) MUST_USE;
 
@@ -111,12 +108,12 @@ char *coordinator_job_status_text(const struct coordinator_job_status *status) M
 /* Creates the lease, before the first job is submitted. */
 enum err_code detached_command_prepare(const char *home,
                                        const struct launch *launch,
-                                       struct err *err) MUST_USE;
+                                       struct err *err);
 /* ERR_AGAIN: another process has it. */
 enum err_code detached_command_lock(const char *home,
                                     const struct launch *launch,
                                     struct lease **out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 bool detached_command_is_running(const char *home, const struct launch *launch);
 
 /* Owned. */
@@ -128,7 +125,7 @@ bool detached_command_is_self(const char *home, const struct launch *launch);
 enum err_code detached_command_end(const char *home,
                                    const struct launch *launch,
                                    int status,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 /* False also for a launch without a command. */
 bool detached_command_has_ended(const char *home, const struct launch *launch);
 /* -1: none has been recorded. */

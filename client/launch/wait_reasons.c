@@ -111,7 +111,7 @@ add_engine_reason(struct wait_reasons *cache, const struct where *where, json_t 
     if (!mono_before(clock_mono(), cache->engine_until)) {
         json_decref(mem_take(&cache->of_engine));
         IGNORE_ERR(where_request(where, "waiting", NULL, &cache->of_engine, NULL),
-                   "a coordinator of an earlier release gives no reasons");
+                   "without a coordinator there are none");
         cache->engine_until = mono_add_ms(clock_mono(), ENGINE_MS);
     }
     json_put_optional(sweep, "waiting",

@@ -85,7 +85,7 @@ static void on_notice(void *ctx, enum agent_notice notice, const char *text)
         close_agent(self);
     } else if (notice == AGENT_NOTICE_FAILED) {
         struct err err;
-        err_set(&err, ERR_STATE, "%s", text);
+        (void)err_set(&err, ERR_STATE, "%s", text);
         local_workers_fail(self, &err, LOCAL_END_LEAVE);
     } else {
         self->is_agent_lost = notice != AGENT_NOTICE_READY;

@@ -36,7 +36,7 @@ enum err_code agent_dir_choose(const char *home,
                                const char *sweep_id,
                                bool adopts,
                                struct agent_dir *out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* NULL frees it for other sweeps. */
 void agent_dir_keep_for(const struct agent_dir *dir, const char *sweep_id);
 /* Removes the working copies of killed agents: the home's, and those of jobs beside it
@@ -131,17 +131,16 @@ struct local_workers {
 /* Connects to the coordinator. Close them after an error too. */
 enum err_code local_workers_open(struct local_workers *self,
                                  const struct local_workers_config *config,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* The arguments are those of agent_dir_choose. */
 enum err_code local_workers_start_agent(struct local_workers *self,
                                         const char *sweep_id,
                                         bool adopts,
-                                        struct err *err) MUST_USE;
+                                        struct err *err);
 /* Holds the sweeps in `held` under that name, from now on. Without an agent or a pool,
  * they are left to the coordinator's agents until that coordinator disappears. */
-enum err_code local_workers_hold(struct local_workers *self,
-                                 const char *holder,
-                                 struct err *err) MUST_USE;
+enum err_code
+local_workers_hold(struct local_workers *self, const char *holder, struct err *err);
 /* After that: also runs this sweep, until another command wants it. */
 void local_workers_adopt(struct local_workers *self, const char *sweep_id);
 
@@ -171,7 +170,7 @@ void local_workers_poll_now(struct local_workers *self);
 /* ---- local_agent.c: the agent of local_workers.c, on its loop. */
 
 /* Gives it a transport to the attachment's current coordinator. */
-enum err_code local_agent_connect(struct local_workers *self, struct err *err) MUST_USE;
+enum err_code local_agent_connect(struct local_workers *self, struct err *err);
 /* Follows self->end. Once it has closed, self->agent is NULL and `wake` is sent. */
 void local_agent_end(struct local_workers *self);
 /* Prints the first error, and ends them. */

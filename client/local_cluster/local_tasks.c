@@ -120,7 +120,7 @@ static json_t *send_report(struct local_workers *self)
     AUTO_JSON json_t *args = json_object_with("do", "report");
     json_t *response = NULL;
     json_put(args, "report", local_tasks_report(self));
-    if (state.gives_tasks && state.connections == self->connections) {
+    if (state.connections == self->connections) {
         IGNORE_ERR(attachment_send_last(self->attachment, args, &response),
                    "the coordinator takes its tasks back");
     }

@@ -68,45 +68,21 @@ static void prepare_poll(struct local_workers *self)
     self->poll.err.code = ERR_OK;
 }
 
-/* An earlier release keeps one sweep for the agent that is named after it. */
-static enum err_code poll_older(struct local_workers *self, bool waits, struct err *err)
-{
-    AUTO_JSON json_t *sweep = NULL;
-    AUTO_JSON json_t *args = json_object();
-    if (has_workers(self)) {
-        json_put_str(args, "sweep", self->holder);
-        json_put_bool(args, "reserve", true);
-    }
-    clock_sleep_ms(waits ? POLL_PAUSE_MS : 0);
-    if (attachment_send(self->attachment, has_workers(self) ? "guest" : "ping", args,
-                        STR_LIT(""), &sweep, err)
-        != ERR_OK) {
-        return err->code;
-    }
-    self->poll.response = json_pack("{s:[O], s:I}", "sweeps", sweep, "live",
-                                    (json_int_t)json_int(sweep, "live"));
-    return ERR_OK;
-}
-
 static void send_poll(struct thread_pool_job *job)
 {
     struct local_workers *self = container_of(job, struct local_workers, poll.job);
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = attachment_connect(self->attachment, &err);
     struct attachment_state state = attachment_state(self->attachment);
     bool waits =
         state.connections == self->connections && json_flag(self->poll.args, "wait");
     json_put_bool(self->poll.args, "wait", waits);
-    if (!state.gives_tasks) {
-        json_object_del(self->poll.args, "report");
-    } else if (state.connections != self->connections) {
+    if (state.connections != self->connections) {
         json_put(self->poll.args, "report", json_object());
     }
     if (code == ERR_OK) {
-        code = state.is_older
-                   ? poll_older(self, waits, &err)
-                   : attachment_send(self->attachment, "hold", self->poll.args,
-                                     STR_LIT(""), &self->poll.response, &err);
+        code = attachment_send(self->attachment, "hold", self->poll.args, STR_LIT(""),
+                               &self->poll.response, &err);
     }
     if (code != ERR_OK) {
         self->poll.err = err;
@@ -289,11 +265,11 @@ void local_workers_fail(struct local_workers *self,
 static void check_status(struct local_workers *self)
 {
     const char *stuck = json_str(self->status, "stuck");
-    struct err err = { 0 };
+    struct err err = {};
     /* Fail rather than wait for a job that will never start. */
     if (stuck != NULL && self->config.attachment.has_pool
         && self->end < LOCAL_END_FINISH) {
-        err_set(&err, ERR_STATE, "the pool cannot start any job: %s", stuck);
+        (void)err_set(&err, ERR_STATE, "the pool cannot start any job: %s", stuck);
         local_workers_fail(self, &err, LOCAL_END_STOP);
     }
     if (self->config.on_status != NULL) {
@@ -346,7 +322,7 @@ static void schedule_poll(struct local_workers *self)
 static void on_polled(struct thread_pool_job *job)
 {
     struct local_workers *self = container_of(job, struct local_workers, poll.job);
-    struct err err = { 0 };
+    struct err err = {};
     if (!self->is_closed && !must_repeat_poll(self)) {
         if (take_response(self, &err) != ERR_OK) {
             local_workers_fail(self, &err, LOCAL_END_LEAVE);
@@ -379,12 +355,9 @@ enum err_code local_workers_open(struct local_workers *self,
     self->attachment = attachment_create(&config->attachment);
     enum err_code code = attachment_connect(self->attachment, err);
     struct attachment_state state = attachment_state(self->attachment);
-    /* The primary holder gets the pools that name none, and removes them in the end.
-     * The only launch of an earlier release has such a pool. */
-    AUTO_LAUNCH struct launch old = { .json = NULL };
+    /* The primary holder gets the pools that name none, and removes them in the end. */
     self->is_primary = held_sweeps_is_alone(self->held) && state.has_started
-                       && (!state.has_shared_pools || config->uses_shared_pools
-                           || launch_read(config->attachment.home, NULL, &old));
+                       && (!state.has_shared_pools || config->uses_shared_pools);
     if (code == ERR_OK) {
         agent_dirs_remove_stale_copies(config->attachment.home, self->is_primary);
     }

@@ -57,7 +57,7 @@ column_or_null(struct mlflow_db *self, const char *table, const char *column)
 static void
 take_object(struct mlflow_db *self, struct stmt *row, const char *what, json_t *page)
 {
-    struct err err = { 0 };
+    struct err err = {};
     json_t *object = NULL;
     const char *text = col_text(row, 0);
     if (json_parse(text, text != NULL ? strlen(text) : 0, &object, &err) == ERR_OK) {
@@ -154,7 +154,7 @@ static enum err_code
 read_run(struct mlflow_db *self, const char *id, json_t *page, struct err *err)
 {
     bool found = false;
-    struct err own = { 0 };
+    struct err own = {};
     AUTO_FREE char *what = mem_printf("run %s", id);
     AUTO_JSON json_t *run = json_array();
     stmt_again(&self->run);
@@ -315,7 +315,7 @@ static enum err_code points_of_run(struct mlflow_db *self,
                                    struct sorting *sorting,
                                    struct err *err)
 {
-    struct err own = { 0 };
+    struct err own = {};
     map_str_init(&sorting->wanted);
     sorting->buckets = mem_alloc_array(len, sizeof *sorting->buckets);
     for (size_t i = 0; i < len; i++) {
@@ -401,8 +401,8 @@ enum err_code mlflow_open_db(const struct mlflow_config *config,
                          err);
     }
     if (code == ERR_CORRUPT) {
-        err_set(err, code, "'%s' is corrupt, or is not an MLflow database",
-                config->place);
+        (void)err_set(err, code, "'%s' is corrupt, or is not an MLflow database",
+                      config->place);
     }
     for (size_t i = 0; i < ARRAY_LEN(tables) && code == ERR_OK; i++) {
         if (!mlflow_db_has(self, tables[i], NULL)) {

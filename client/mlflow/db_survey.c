@@ -125,7 +125,7 @@ static enum err_code count_rows(struct mlflow_db *self,
 static void
 survey_table(struct mlflow_db *self, struct mlflow_survey *survey, const char *table)
 {
-    struct err why = { 0 };
+    struct err why = {};
     int64_t rows = 0;
     const struct counted_table *known = find_counted(table);
     if (is_imported(table) || text_is_one_of(table, ignored, ARRAY_LEN(ignored))

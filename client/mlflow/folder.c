@@ -97,15 +97,10 @@ struct latest {
     bool any;
 };
 
-static enum err_code keep_latest(void *ctx,
-                                 size_t at,
-                                 const struct history_point *points,
-                                 size_t len,
-                                 struct err *err)
+static enum err_code keep_latest(
+    void *ctx, size_t, const struct history_point *points, size_t len, struct err *)
 {
     struct latest *latest = ctx;
-    UNUSED(at);
-    UNUSED(err);
     for (size_t i = 0; i < len; i++) {
         if (!latest->any || is_later(&points[i], &latest->point)) {
             *latest = (struct latest){ .point = points[i], .any = true };
@@ -119,7 +114,7 @@ static enum err_code latest_metrics(struct mlflow_folder *self,
                                     json_t *data,
                                     struct err *err)
 {
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     AUTO_FREE char *folder = mlflow_path_below(run, "metrics");
     json_t *metrics = json_array();
     enum err_code code = ERR_OK;
@@ -168,14 +163,14 @@ static enum err_code points(struct mlflow_source *source,
         AUTO_FREE char *path = mem_printf("%s/%s/metrics/%s", experiment,
                                           metrics[i].run_id, metrics[i].key);
         struct reading reading = { .fn = fn, .ctx = ctx };
-        struct err own = { 0 };
+        struct err own = {};
         if (read_points(self, path, i, pass_on, &reading, &own) != ERR_OK
             && reading.stopped == ERR_OK) {
             reading.stopped = fn(ctx, i, NULL, 0, &own);
         }
         code = reading.stopped;
         if (code != ERR_OK) {
-            err_set(err, code, "%s", own.msg);
+            (void)err_set(err, code, "%s", own.msg);
         }
     }
     return code;
@@ -199,7 +194,7 @@ static void push_input(struct mlflow_folder *self,
     }
     AUTO_FREE char *source =
         mem_printf("%s/datasets/%s", experiment, id != NULL ? id : "");
-    struct err why = { 0 };
+    struct err why = {};
     if (folder_meta(self, source, &dataset, &why) != ERR_OK) {
         mlflow_report(&self->source, "a dataset input", why.msg);
         json_decref(input);
@@ -217,7 +212,7 @@ static enum err_code add_inputs(struct mlflow_folder *self,
                                 json_t *object,
                                 struct err *err)
 {
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     AUTO_FREE char *folder = mlflow_path_below(run, "inputs");
     json_t *inputs = json_object();
     enum err_code code = ERR_OK;
@@ -238,7 +233,7 @@ static enum err_code add_inputs(struct mlflow_folder *self,
 
 static void add_outputs(struct mlflow_folder *self, const char *run, json_t *object)
 {
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     AUTO_FREE char *folder = mlflow_path_below(run, "outputs");
     json_t *models = json_array();
     json_t *holder = json_object();
@@ -249,7 +244,7 @@ static void add_outputs(struct mlflow_folder *self, const char *run, json_t *obj
         AUTO_JSON json_t *meta = NULL;
         int64_t step = 0;
         AUTO_FREE char *path = mlflow_path_below(folder, names.items.ptr[i]);
-        struct err why = { 0 };
+        struct err why = {};
         if (folder_meta(self, path, &meta, &why) != ERR_OK) {
             mlflow_report(&self->source, "a model output", why.msg);
         } else {
@@ -313,7 +308,7 @@ static enum err_code list_runs(struct mlflow_folder *self,
                                const struct mlflow_pager *pager,
                                struct err *err)
 {
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     AUTO_FREE char *experiment = folder_experiment(self, experiment_id);
     enum err_code code = ERR_OK;
     size_t at = 0;
@@ -321,7 +316,7 @@ static enum err_code list_runs(struct mlflow_folder *self,
     while (at < names.items.len && code == ERR_OK) {
         AUTO_JSON json_t *page = json_array();
         for (; at < names.items.len && json_array_size(page) < MLFLOW_PAGE; at++) {
-            struct err why = { 0 };
+            struct err why = {};
             json_t *run = NULL;
             const char *id = names.items.ptr[at];
             if (!is_run(id)) {
@@ -342,7 +337,7 @@ static enum err_code list_runs(struct mlflow_folder *self,
 static void
 read_experiment(struct mlflow_folder *self, const char *path, json_t *experiments)
 {
-    struct err why = { 0 };
+    struct err why = {};
     json_t *tags = NULL;
     AUTO_JSON json_t *meta = NULL;
     enum err_code code = folder_meta(self, path, &meta, &why);
@@ -363,7 +358,7 @@ static void list_experiments(struct mlflow_folder *self, json_t *experiments)
 {
     static const char *const folders[] = { "", ".trash" };
     for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
-        struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+        struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
         folder_list(self, folders[i], &names);
         for (size_t k = 0; k < names.items.len; k++) {
             AUTO_FREE char *path = mlflow_path_below(folders[i], names.items.ptr[k]);
@@ -450,7 +445,7 @@ enum err_code mlflow_open_folder(const struct mlflow_config *config,
                                                   .points = points,
                                                   .files = files,
                                                   .close = close_folder };
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     struct mlflow_folder *self = mem_alloc(sizeof *self);
     self->source.ops = &ops;
     self->roots = mlflow_roots_beside(config);

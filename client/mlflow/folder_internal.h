@@ -36,7 +36,7 @@ bool folder_is_deleted(const json_t *meta);
 enum err_code folder_meta(struct mlflow_folder *self,
                           const char *path,
                           json_t **out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* [{"key", "value"}, …] of the files below path/name: their names and contents. New
  * reference; empty when there is no such folder. */
@@ -44,7 +44,7 @@ enum err_code folder_pairs(struct mlflow_folder *self,
                            const char *path,
                            const char *name,
                            json_t **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* Names of the files below the folder, at any depth. */
 void folder_names(struct mlflow_folder *self,
@@ -67,6 +67,6 @@ void folder_logged_models(struct mlflow_folder *self,
 
 enum err_code folder_survey(struct mlflow_source *source,
                             struct mlflow_survey *survey,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

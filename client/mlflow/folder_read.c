@@ -95,7 +95,7 @@ void folder_names(struct mlflow_folder *self,
                   const char *path,
                   struct mlflow_paths *out)
 {
-    struct mlflow_paths open = { 0 };
+    struct mlflow_paths open = {};
     char *top = mem_strdup("");
     vec_push(&open.items, top);
     while (open.items.len > 0) {
@@ -190,7 +190,7 @@ enum err_code folder_pairs(struct mlflow_folder *self,
                            json_t **out,
                            struct err *err)
 {
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     AUTO_FREE char *folder = mlflow_path_below(path, name);
     AUTO_JSON json_t *pairs = json_array();
     enum err_code code = ERR_OK;

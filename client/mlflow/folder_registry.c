@@ -20,7 +20,7 @@
 /* meta.yaml with the tags beside it; reported when it cannot be read: NULL. */
 static json_t *read_tagged(struct mlflow_folder *self, const char *path)
 {
-    struct err why = { 0 };
+    struct err why = {};
     AUTO_JSON json_t *meta = NULL;
     json_t *tags = NULL;
     enum err_code code = folder_meta(self, path, &meta, &why);
@@ -53,7 +53,7 @@ static int64_t highest_version(struct mlflow_folder *self, const char *model)
 
 void folder_models(struct mlflow_folder *self, json_t *models)
 {
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     folder_list(self, MODELS, &names);
     for (size_t i = 0; i < names.items.len; i++) {
         AUTO_FREE char *path = mlflow_path_below(MODELS, names.items.ptr[i]);
@@ -70,7 +70,7 @@ void folder_models(struct mlflow_folder *self, json_t *models)
 
 static void add_versions(struct mlflow_folder *self, const char *name, json_t *versions)
 {
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     AUTO_FREE char *folder = mlflow_path_below(MODELS, name);
     folder_list(self, folder, &names);
     for (size_t i = 0; i < names.items.len; i++) {
@@ -92,7 +92,7 @@ static void add_versions(struct mlflow_folder *self, const char *name, json_t *v
 
 void folder_versions(struct mlflow_folder *self, json_t *versions)
 {
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     folder_list(self, MODELS, &names);
     for (size_t i = 0; i < names.items.len; i++) {
         add_versions(self, names.items.ptr[i], versions);
@@ -129,7 +129,7 @@ static json_t *metrics_of(struct mlflow_folder *self, const char *path)
     json_t *file = NULL;
     AUTO_JSON json_t *files = NULL;
     json_t *metrics = json_array();
-    struct err why = { 0 };
+    struct err why = {};
     if (folder_pairs(self, path, "metrics", &files, &why) != ERR_OK) {
         mlflow_report(&self->source, "a logged model's metric history", why.msg);
     }
@@ -159,7 +159,7 @@ void folder_logged_models(struct mlflow_folder *self,
                           const char *experiment_id,
                           json_t *models)
 {
-    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = { 0 };
+    struct mlflow_paths CLEANUP(mlflow_paths_fini) names = {};
     AUTO_FREE char *experiment = folder_experiment(self, experiment_id);
     AUTO_FREE char *folder = mlflow_path_below(experiment, MODELS);
     folder_list(self, folder, &names);
@@ -167,7 +167,7 @@ void folder_logged_models(struct mlflow_folder *self,
         json_t *params = NULL;
         AUTO_FREE char *path = mlflow_path_below(folder, names.items.ptr[i]);
         json_t *info = read_tagged(self, path);
-        struct err why = { 0 };
+        struct err why = {};
         bool wanted = info != NULL && !folder_is_deleted(info);
         if (wanted && folder_pairs(self, path, "params", &params, &why) != ERR_OK) {
             mlflow_report(&self->source, path, why.msg);

@@ -218,15 +218,13 @@ static void report_unknown(const struct walk *walk)
     }
 }
 
-enum err_code folder_survey(struct mlflow_source *source,
-                            struct mlflow_survey *survey,
-                            struct err *err)
+enum err_code
+folder_survey(struct mlflow_source *source, struct mlflow_survey *survey, struct err *)
 {
     AUTO_JSON json_t *unknown = json_object();
     struct walk walk = { .folder = (struct mlflow_folder *)(void *)source,
                          .survey = survey,
                          .unknown = unknown };
-    UNUSED(err);
     if (!survey->partial) {
         survey_root(&walk);
     }

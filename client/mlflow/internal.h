@@ -25,7 +25,7 @@ bool mlflow_db_has(struct mlflow_db *self, const char *table, const char *column
 /* As `survey` of struct mlflow_source_ops. */
 enum err_code mlflow_db_survey(struct mlflow_source *source,
                                struct mlflow_survey *survey,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* What the import needs of a database on PostgreSQL. */
 enum postgres_column_use mlflow_db_column_use(const char *table, const char *column);
 
@@ -46,7 +46,7 @@ void rest_request_fini(struct rest_request *request);
 
 /* A client for the server at `url`, with credentials from MLflow's environment
  * variables. Sends nothing yet. ERR_NOTFOUND: libcurl is missing. */
-enum err_code rest_open(const char *url, struct rest **out, struct err *err) MUST_USE;
+enum err_code rest_open(const char *url, struct rest **out, struct err *err);
 /* NULL is fine. */
 void rest_close(struct rest *rest);
 
@@ -57,7 +57,7 @@ enum err_code rest_send(struct rest *rest,
                         const struct rest_request *requests,
                         size_t len,
                         uint64_t bytes_max,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* The HTTP status of response `at`. */
 unsigned rest_status(const struct rest *rest, size_t at);
@@ -66,10 +66,8 @@ bool rest_error_contains(const struct rest *rest, size_t at, const char *text);
 
 /* Response `at` as JSON (a new reference), or its error with the server's message:
  * ERR_NOTFOUND, ERR_DENIED, ERR_INVALID. */
-enum err_code
-rest_json(struct rest *rest, size_t at, json_t **out, struct err *err) MUST_USE;
+enum err_code rest_json(struct rest *rest, size_t at, json_t **out, struct err *err);
 /* The same with its bytes as an open file. */
-enum err_code
-rest_file(struct rest *rest, size_t at, int *fd_out, struct err *err) MUST_USE;
+enum err_code rest_file(struct rest *rest, size_t at, int *fd_out, struct err *err);
 
 #endif

@@ -30,11 +30,10 @@ struct mlruns_config {
 struct mlruns;
 
 /* Errors as target_open; ERR_INVALID: MLflow would not find runs there. */
-enum err_code mlruns_open(const struct mlruns_config *config,
-                          struct mlruns **out,
-                          struct err *err) MUST_USE;
+enum err_code
+mlruns_open(const struct mlruns_config *config, struct mlruns **out, struct err *err);
 /* Writes the experiments; the folder is whole then, and on disk. */
-enum err_code mlruns_finish(struct mlruns *mlruns, struct err *err) MUST_USE;
+enum err_code mlruns_finish(struct mlruns *mlruns, struct err *err);
 /* NULL is fine. */
 void mlruns_close(struct mlruns *mlruns);
 
@@ -43,7 +42,7 @@ void mlruns_close(struct mlruns *mlruns);
 enum err_code mlruns_add_experiment(struct mlruns *mlruns,
                                     json_t *experiment,
                                     bool wanted,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* ---- runs, models, and their files; `stamp` as in target_begin ---- */
 
@@ -53,13 +52,13 @@ enum err_code mlruns_begin_run(struct mlruns *mlruns,
                                const json_t *run,
                                const char *stamp,
                                enum target_found *found_out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* The same for a logged model, with its metrics; files may follow. */
 enum err_code mlruns_begin_logged_model(struct mlruns *mlruns,
                                         const json_t *model,
                                         const char *stamp,
                                         enum target_found *found_out,
-                                        struct err *err) MUST_USE;
+                                        struct err *err);
 /* A registered model with its versions, an array, each with the `artifact_uri` of its
  * files; mlruns_end follows. ERR_UNSUPPORTED: MLflow's folders can have none of that
  * name. */
@@ -68,22 +67,22 @@ enum err_code mlruns_begin_model(struct mlruns *mlruns,
                                  const json_t *versions,
                                  const char *stamp,
                                  enum target_found *found_out,
-                                 struct err *err) MUST_USE;
-enum err_code mlruns_end(struct mlruns *mlruns, struct err *err) MUST_USE;
+                                 struct err *err);
+enum err_code mlruns_end(struct mlruns *mlruns, struct err *err);
 
 /* For the points of a metric, or an artifact's bytes; the caller closes *fd_out. -1:
  * there can be none of that name, which was reported. */
 enum err_code mlruns_open_metric(struct mlruns *mlruns,
                                  const char *key,
                                  int *fd_out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 enum err_code mlruns_open_artifact(struct mlruns *mlruns,
                                    const char *path,
                                    int *fd_out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 /* Its bytes could not be had. */
 enum err_code
-mlruns_drop_artifact(struct mlruns *mlruns, const char *path, struct err *err) MUST_USE;
+mlruns_drop_artifact(struct mlruns *mlruns, const char *path, struct err *err);
 /* Appends a line for a metric's file; point: {timestamp, value, step}. */
 void mlruns_add_point(const json_t *point, struct strbuf *out);
 

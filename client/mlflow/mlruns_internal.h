@@ -37,18 +37,18 @@ struct mlruns_experiment *mlruns_experiment_of(struct mlruns *mlruns,
 enum err_code mlruns_forgive(struct mlruns *mlruns,
                              const char *what,
                              enum err_code code,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* Starts the item; `whose` names it in reports. */
 enum err_code mlruns_begin(struct mlruns *mlruns,
                            const char *path,
                            const char *whose,
                            const char *stamp,
                            enum target_found *found_out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* One file for each of [{key, value}, …] in the folder of the open item. */
 enum err_code mlruns_put_pairs(struct mlruns *mlruns,
                                const char *folder,
                                const json_t *pairs,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 #endif

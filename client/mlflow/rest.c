@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
@@ -46,7 +47,6 @@ struct transfer {
 };
 
 struct rest {
-    struct libcurl lib;
     CURLM *multi;                   /* keeps connections open between batches */
     struct curl_slist *json_header; /* for requests with a body */
     char *url;                      /* without a trailing slash */
@@ -65,7 +65,7 @@ void rest_request_fini(struct rest_request *request)
 
 /* ---- configuration ---- */
 
-static void set_credentials(const struct libcurl *lib, CURL *curl)
+static void set_credentials(CURL *curl)
 {
     const char *token = environ_nonempty("MLFLOW_TRACKING_TOKEN");
     const char *user = environ_nonempty("MLFLOW_TRACKING_USERNAME");
@@ -73,21 +73,20 @@ static void set_credentials(const struct libcurl *lib, CURL *curl)
     if (user != NULL) {
         AUTO_FREE char *both =
             mem_printf("%s:%s", user, password != NULL ? password : "");
-        lib->set(curl, CURLOPT_USERPWD, both);
+        curl_easy_setopt(curl, CURLOPT_USERPWD, both);
     } else if (token != NULL) {
-        lib->set(curl, CURLOPT_HTTPAUTH, (long)CURLAUTH_BEARER);
-        lib->set(curl, CURLOPT_XOAUTH2_BEARER, token);
+        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, (long)CURLAUTH_BEARER);
+        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token);
     }
 }
 
-static bool prepare(const struct libcurl *lib, CURL *curl)
+static bool prepare(CURL *curl)
 {
     if (strcmp(environ_or("MLFLOW_TRACKING_INSECURE_TLS", ""), "true") == 0) {
-        lib->set(curl, CURLOPT_SSL_VERIFYPEER, 0L);
-        lib->set(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
+        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
     }
-    return libcurl_prepare(lib, curl,
-                           environ_nonempty("MLFLOW_TRACKING_SERVER_CERT_PATH"));
+    return libcurl_prepare(curl, environ_nonempty("MLFLOW_TRACKING_SERVER_CERT_PATH"));
 }
 
 /* ---- sending ---- */
@@ -114,33 +113,32 @@ static void set_options(const struct rest *rest,
                         struct transfer *transfer,
                         const struct rest_request *request)
 {
-    const struct libcurl *lib = &rest->lib;
     CURL *curl = transfer->curl;
     AUTO_FREE char *url = mem_printf("%s%s", rest->url, request->path);
-    lib->set(curl, CURLOPT_URL, url);
-    lib->set(curl, CURLOPT_FOLLOWLOCATION, 1L);
-    lib->set(curl, CURLOPT_MAXREDIRS, REDIRECTS_MAX);
-    lib->set(curl, CURLOPT_ACCEPT_ENCODING, "");
-    lib->set(curl, CURLOPT_TCP_KEEPALIVE, 1L);
-    lib->set(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
-    lib->set(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    lib->set(curl, CURLOPT_LOW_SPEED_TIME, SILENCE_S);
-    lib->set(curl, CURLOPT_TIMEOUT, TOTAL_S);
-    lib->set(curl, CURLOPT_ERRORBUFFER, transfer->message);
-    lib->set(curl, CURLOPT_WRITEFUNCTION, on_write);
-    lib->set(curl, CURLOPT_WRITEDATA, transfer);
-    set_credentials(lib, curl);
+    curl_easy_setopt(curl, CURLOPT_URL, url);
+    curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L);
+    curl_easy_setopt(curl, CURLOPT_MAXREDIRS, REDIRECTS_MAX);
+    curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "");
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, SILENCE_S);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, TOTAL_S);
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->message);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_write);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
+    set_credentials(curl);
     if (request->body != NULL) {
-        lib->set(curl, CURLOPT_HTTPHEADER, rest->json_header);
-        lib->set(curl, CURLOPT_POSTFIELDS, request->body);
+        curl_easy_setopt(curl, CURLOPT_HTTPHEADER, rest->json_header);
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request->body);
     }
 }
 
 static void stop_transfer(struct rest *rest, struct transfer *transfer)
 {
     if (transfer->curl != NULL) {
-        rest->lib.multi_remove(rest->multi, transfer->curl);
-        rest->lib.cleanup(transfer->curl);
+        curl_multi_remove_handle(rest->multi, transfer->curl);
+        curl_easy_cleanup(transfer->curl);
         IGNORE_ERR(close(transfer->fd), "each write was checked");
         transfer->curl = NULL;
     }
@@ -158,13 +156,13 @@ static enum err_code start_transfer(struct rest *rest,
     if (fd < 0) {
         return err_set_errno(err, errno, "cannot create '%s'", file);
     }
-    *transfer = (struct transfer){ .curl = rest->lib.init(), .bytes_left = bytes_max };
+    *transfer = (struct transfer){ .curl = curl_easy_init(), .bytes_left = bytes_max };
     if (transfer->curl != NULL) {
         transfer->fd = fsx_fd_take(&fd);
         set_options(rest, transfer, request);
     }
-    bool started = transfer->curl != NULL && prepare(&rest->lib, transfer->curl)
-                   && rest->lib.multi_add(rest->multi, transfer->curl) == CURLM_OK;
+    bool started = transfer->curl != NULL && prepare(transfer->curl)
+                   && curl_multi_add_handle(rest->multi, transfer->curl) == CURLM_OK;
     return started ? ERR_OK : err_set(err, ERR_INTERNAL, "cannot initialise libcurl");
 }
 
@@ -185,15 +183,14 @@ static void finish_transfer(struct rest *rest, CURL *curl, CURLcode result)
     while (transfer->curl != curl) {
         transfer++;
     }
-    rest->lib.get(curl, CURLINFO_RESPONSE_CODE, &status);
-    rest->lib.get(curl, CURLINFO_RETRY_AFTER, &after_s);
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &after_s);
     transfer->status = (unsigned)status;
     if (transfer->result == CURLE_OK) {
         transfer->result = result;
     }
     transfer->wanted = is_transient(transfer);
-    int64_t after_ms =
-        (after_s < RETRY_AFTER_S_MAX ? after_s : RETRY_AFTER_S_MAX) * MS_PER_S;
+    int64_t after_ms = (MIN_OF(after_s, RETRY_AFTER_S_MAX)) * MS_PER_S;
     if (transfer->wanted && after_ms > rest->pause_ms) {
         rest->pause_ms = after_ms;
     }
@@ -204,12 +201,12 @@ static void finish_transfer(struct rest *rest, CURL *curl, CURLcode result)
 static enum err_code advance(struct rest *rest, size_t *running, struct err *err)
 {
     int count = 0;
-    if (rest->lib.multi_wait(rest->multi, NULL, 0, (int)MS_PER_S, NULL) != CURLM_OK
-        || rest->lib.multi_perform(rest->multi, &count) != CURLM_OK) {
+    if (curl_multi_wait(rest->multi, NULL, 0, (int)MS_PER_S, NULL) != CURLM_OK
+        || curl_multi_perform(rest->multi, &count) != CURLM_OK) {
         return err_set(err, ERR_INTERNAL, "libcurl cannot continue the requests");
     }
     for (;;) {
-        const CURLMsg *done = rest->lib.multi_read(rest->multi, &count);
+        const CURLMsg *done = curl_multi_info_read(rest->multi, &count);
         if (done == NULL) {
             return ERR_OK;
         }
@@ -249,7 +246,7 @@ static const char *failure_of(const struct rest *rest, size_t at)
     const struct transfer *transfer = &rest->transfers[at];
     return transfer->result != CURLE_FILESIZE_EXCEEDED && transfer->message[0] != '\0'
                ? transfer->message
-               : rest->lib.words(transfer->result);
+               : curl_easy_strerror(transfer->result);
 }
 
 enum err_code rest_send(struct rest *rest,
@@ -428,12 +425,12 @@ enum err_code rest_open(const char *url, struct rest **out, struct err *err)
     rest->url = mem_strndup(url, len);
     rest->dir = fsx_path_join(tmp != NULL ? tmp : "/tmp", "winnow-XXXXXX");
     enum err_code code = ERR_OK;
-    if (libcurl_load(&rest->lib, err) != ERR_OK) {
+    if (lazy_load(LAZY_CURL, err) != ERR_OK) {
         code = err_set(err, ERR_NOTFOUND, "cannot read from an MLflow server: %s",
                        err->msg);
     } else {
-        rest->multi = rest->lib.multi_init();
-        rest->json_header = rest->lib.append(NULL, "Content-Type: application/json");
+        rest->multi = curl_multi_init();
+        rest->json_header = curl_slist_append(NULL, "Content-Type: application/json");
         code = rest->multi != NULL && rest->json_header != NULL
                    ? ERR_OK
                    : err_set(err, ERR_INTERNAL, "cannot initialise libcurl");
@@ -460,9 +457,9 @@ void rest_close(struct rest *rest)
     }
     mem_free(rest->url);
     mem_free(rest->dir);
-    if (rest->lib.init != NULL) {
-        rest->lib.multi_cleanup(rest->multi);
-        rest->lib.free_list(rest->json_header);
+    if (rest->multi != NULL || rest->json_header != NULL) {
+        curl_multi_cleanup(rest->multi);
+        curl_slist_free_all(rest->json_header);
     }
     mem_free(rest);
 }

@@ -11,6 +11,7 @@
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
@@ -296,7 +297,7 @@ static enum err_code list_folders(struct gathering *all, struct err *err)
     }
     enum err_code code = rest_send(all->self->rest, questions, len, 0, err);
     for (size_t i = 0; i < len; i++) {
-        struct err own = { 0 };
+        struct err own = {};
         AUTO_JSON json_t *answer = NULL;
         if (code == ERR_OK && rest_json(all->self->rest, i, &answer, &own) != ERR_OK) {
             report_place(all, &asked[i], own.msg);
@@ -313,7 +314,7 @@ static enum err_code take_fetched(struct gathering *all,
                                   size_t answer,
                                   struct err *err)
 {
-    struct err own = { 0 };
+    struct err own = {};
     int fd = -1;
     if (rest_file(all->self->rest, answer, &fd, &own) != ERR_OK) {
         report_place(all, place, own.msg);
@@ -333,8 +334,8 @@ static enum err_code fetch_files(struct gathering *all, struct err *err)
     while (len < FILES_MAX && bytes < FILES_BYTES_MAX && all->files.len > 0) {
         struct place place = vec_pop(&all->files);
         int64_t size = place.size > 0 ? place.size : UNSAID_BYTES_MAX;
-        largest = size > largest ? size : largest;
-        bytes += place.size > 0 ? place.size : 0;
+        largest = MAX_OF(size, largest);
+        bytes += MAX_OF(place.size, 0);
         questions[len] = ask_file(&all->holders[place.at], place.path);
         asked[len++] = place;
     }

@@ -29,12 +29,12 @@ enum err_code server_points(struct mlflow_source *source,
                             size_t len,
                             mlflow_points_fn fn,
                             void *ctx,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- server_survey.c: as `survey` of struct mlflow_source_ops ---- */
 
 enum err_code server_survey(struct mlflow_source *source,
                             struct mlflow_survey *survey,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

@@ -48,7 +48,7 @@ static enum err_code pass_on(const struct reading *reading,
                              size_t from,
                              size_t to)
 {
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = ERR_OK;
     AUTO_FREE struct history_point *points =
         mem_alloc_array(to - from + 1, sizeof *points);
@@ -81,7 +81,7 @@ static struct rest_request ask_history(const struct mlflow_metric *metric,
 static enum err_code
 take_history(const struct reading *reading, size_t answer, struct history *history)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *page = NULL;
     AUTO_FREE char *last = mem_take(&history->token);
     if (rest_json(reading->self->rest, answer, &page, &err) != ERR_OK) {
@@ -221,7 +221,7 @@ static enum err_code take_bulk(struct reading *reading,
 /* Asks once for all of `many`; what is left over is there afterwards. */
 static enum err_code read_many(struct reading *reading, struct err *err)
 {
-    struct leftover again = { 0 };
+    struct leftover again = {};
     enum err_code code = ERR_OK;
     size_t next = 0;
     while (next < reading->many.len && code == ERR_OK) {

@@ -109,7 +109,7 @@ static enum err_code run_probe(struct mlflow_server *self,
                                const char *experiment,
                                struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     AUTO_JSON json_t *page = NULL;
     enum err_code code = send_probe(self, probe, experiment, err);
     if (code != ERR_OK) {

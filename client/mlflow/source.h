@@ -146,7 +146,7 @@ struct mlflow_config {
  * ERR_CORRUPT, ERR_DENIED, ERR_IO. */
 enum err_code mlflow_source_open(const struct mlflow_config *config,
                                  struct mlflow_source **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* NULL is fine. */
 void mlflow_source_close(struct mlflow_source *source);
 

@@ -18,9 +18,8 @@ struct mlflow_pager {
     void *ctx;
 };
 /* Hands on the objects in pages; none: nothing is called. */
-enum err_code mlflow_pages(const struct mlflow_pager *pager,
-                           json_t *objects,
-                           struct err *err) MUST_USE;
+enum err_code
+mlflow_pages(const struct mlflow_pager *pager, json_t *objects, struct err *err);
 
 /* Where object[name] is a number from 1 to len, also as text, it becomes its name. */
 void mlflow_name_number(json_t *object,
@@ -57,7 +56,7 @@ enum err_code mlflow_local_files(struct mlflow_source *source,
                                  const struct mlflow_holder *holders,
                                  size_t len,
                                  const struct mlflow_files_fns *fns,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* ---- the readers ---- */
 
@@ -65,12 +64,12 @@ enum err_code mlflow_local_files(struct mlflow_source *source,
 enum err_code mlflow_open_db(const struct mlflow_config *config,
                              const char *url,
                              struct mlflow_source **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 enum err_code mlflow_open_folder(const struct mlflow_config *config,
                                  struct mlflow_source **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 enum err_code mlflow_open_server(const struct mlflow_config *config,
                                  struct mlflow_source **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

@@ -300,7 +300,7 @@ has_newer(int item, const char *path, const struct stat *than, struct names *mor
     AUTO_DIR struct dir dir = dir_from_fd(fd);
     bool newer = dir.error != 0;
     while (!newer && dir_next(&dir)) {
-        struct stat here = { 0 };
+        struct stat here = {};
         const char *name = dir.name;
         newer =
             fstatat(fd, name, &here, AT_SYMLINK_NOFOLLOW) != 0 || is_newer(&here, than);
@@ -339,7 +339,7 @@ compare_stamp(int folder, const char *stamp, struct stat *status_out)
 static enum target_found compare(int item, const char *stamp)
 {
     struct stat status;
-    struct names whole = { 0 };
+    struct names whole = {};
     enum target_found found = compare_stamp(item, stamp, &status);
     if (found != TARGET_OPEN) {
         return found;
@@ -480,7 +480,7 @@ enum target_found target_compare(struct target *target,
                                  const char *stamp)
 {
     AUTO_FD int fd = openat(target->root, folder, OPEN_DIR);
-    struct names folders = { 0 };
+    struct names folders = {};
     struct stat status;
     struct stat written;
     if (fd < 0 || fstatat(fd, file, &written, AT_SYMLINK_NOFOLLOW) != 0) {

@@ -19,12 +19,10 @@ struct target;
  * (one line of text).
  *   ERR_EXISTS   it holds something else
  *   ERR_LOCKED   another process is writing it */
-enum err_code target_open(const char *dir,
-                          const char *origin,
-                          struct target **out,
-                          struct err *err) MUST_USE;
+enum err_code
+target_open(const char *dir, const char *origin, struct target **out, struct err *err);
 /* Puts all of it on disk and says in the folder that it is whole. */
-enum err_code target_finish(struct target *target, struct err *err) MUST_USE;
+enum err_code target_finish(struct target *target, struct err *err);
 /* Throws away an item that is open. NULL is fine. */
 void target_close(struct target *target);
 /* Absolute, without symlinks. Borrowed. */
@@ -41,32 +39,24 @@ enum err_code target_begin(struct target *target,
                            const char *path,
                            const char *stamp,
                            enum target_found *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* Makes a file of the open item, and the folders to it; the caller closes it.
  * ERR_UNSUPPORTED: there can be no file of that name beside the others. */
-enum err_code target_create(struct target *target,
-                            const char *path,
-                            int *fd_out,
-                            struct err *err) MUST_USE;
+enum err_code
+target_create(struct target *target, const char *path, int *fd_out, struct err *err);
 /* The same with its whole text. */
-enum err_code target_write(struct target *target,
-                           const char *path,
-                           struct str text,
-                           struct err *err) MUST_USE;
+enum err_code
+target_write(struct target *target, const char *path, struct str text, struct err *err);
 /* Removes a file of the open item. */
-enum err_code
-target_remove(struct target *target, const char *path, struct err *err) MUST_USE;
+enum err_code target_remove(struct target *target, const char *path, struct err *err);
 /* An empty folder of the open item. */
-enum err_code
-target_make(struct target *target, const char *path, struct err *err) MUST_USE;
+enum err_code target_make(struct target *target, const char *path, struct err *err);
 /* Puts the open item into its place. */
-enum err_code target_end(struct target *target, struct err *err) MUST_USE;
+enum err_code target_end(struct target *target, struct err *err);
 
 /* Writes or replaces one file that belongs to no item. Errors as target_create. */
-enum err_code target_put(struct target *target,
-                         const char *path,
-                         struct str text,
-                         struct err *err) MUST_USE;
+enum err_code
+target_put(struct target *target, const char *path, struct str text, struct err *err);
 /* What target_begin would say of `file` and the folder `below` beside it, which lie
  * among items in `folder`; target_stamp follows when they were written. */
 enum target_found target_compare(struct target *target,
@@ -77,11 +67,9 @@ enum target_found target_compare(struct target *target,
 enum err_code target_stamp(struct target *target,
                            const char *folder,
                            const char *stamp,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* Moves what is at `from`, if something is, unless `to` is there. */
-enum err_code target_move(struct target *target,
-                          const char *from,
-                          const char *to,
-                          struct err *err) MUST_USE;
+enum err_code
+target_move(struct target *target, const char *from, const char *to, struct err *err);
 
 #endif

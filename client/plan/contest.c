@@ -58,7 +58,7 @@ static enum err_code add_all(struct contest *contest, struct err *err)
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < pruner_registry_all.len && code == ERR_OK; i++) {
         const struct pruner_ops *ops = pruner_registry_all.ops[i];
-        if (ops->children_min == 0 && !ops->trains_population) {
+        if (ops->children_min == 0 && !ops->trains_population && !ops->has_length) {
             code = add_rule(contest, str_from(ops->name), err);
         }
     }

@@ -4,6 +4,7 @@
 #include "client/plan/plan.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "core/metric_name.h"
 
 #define AUTO_CURVE CLEANUP(printed_curve_fini)
@@ -40,10 +41,10 @@ static size_t find_best(const struct printed_curve *curve, bool max)
 }
 
 /* The first value is one too. */
-static json_int_t count_improvements(const struct printed_curve *curve, bool max)
+static size_t count_improvements(const struct printed_curve *curve, bool max)
 {
     const struct printed_point *points = curve->points.ptr;
-    json_int_t count = 1;
+    size_t count = 1;
     for (size_t i = 1, best = 0; i < curve->points.len; i++) {
         if (max ? points[i].value > points[best].value
                 : points[i].value < points[best].value) {
@@ -54,8 +55,7 @@ static json_int_t count_improvements(const struct printed_curve *curve, bool max
     return count;
 }
 
-/* The end of the last occurrence; 0 if there is none. */
-static size_t find_last_end(struct str output, struct str text)
+size_t output_find_last_end(struct str output, struct str text)
 {
     size_t end = 0;
     while (text.len > 0) {
@@ -92,17 +92,85 @@ static bool keeps_best(const struct printed_curve *curve,
     /* A program may save before it prints, but earlier files are not from training. */
     size_t from = points[best > 0 ? best - 1 : 0].end;
     const char *file = NULL;
-    json_t *save = NULL;
-    json_object_foreach(saves, file, save)
+    json_t *lines = NULL;
+    json_object_foreach(saves, file, lines)
     {
-        size_t end = find_last_end(output, str_from(json_text(save, "after")));
-        json_int_t count = json_int(save, "count");
+        size_t count = json_array_size(lines);
+        const char *last = json_string_value(json_array_get(lines, count - 1));
+        size_t end = output_find_last_end(output, str_from(last));
         /* The last step's model may be saved before that step is printed. */
         bool may_be_last = best + 2 == len && end >= points[best].end
                            && (count == 1 || count != count_improvements(curve, max));
-        if (end >= from && end < points[best + 1].end && (size_t)count < len
-            && !may_be_last) {
+        if (end >= from && end < points[best + 1].end && count < len && !may_be_last) {
             return true;
+        }
+    }
+    return false;
+}
+
+/* Where the line of the i-th point starts; past the last one, the end of the output. */
+static size_t line_start(const struct printed_curve *curve, size_t i, struct str output)
+{
+    if (i == curve->points.len) {
+        return output.len;
+    }
+    size_t start = curve->points.ptr[i].end;
+    while (start > 0 && output.ptr[start - 1] != '\n'
+           && output.ptr[start - 1] != '\r') {
+        start--;
+    }
+    return start;
+}
+
+/* Ways in which a program saves its best model; bits. */
+enum {
+    SAVES_TIES = 1,  /* `if acc >= best` */
+    SAVES_FIRST = 2, /* before it prints the value */
+    SAVES_WAYS_NR = 4
+};
+
+/* Whether a file was saved at each improvement and at no other step. `lines` has the
+ * line that was printed last before each save. */
+static bool saves_follow(const struct printed_curve *curve,
+                         bool max,
+                         unsigned way,
+                         struct str output,
+                         const json_t *lines)
+{
+    const struct printed_point *points = curve->points.ptr;
+    size_t count = 0;
+    for (size_t i = 0, best = 0; i < curve->points.len; i++) {
+        double gain = (points[i].value - points[best].value) * (max ? 1 : -1);
+        if (i == 0 || gain > 0 || (gain == 0 && (way & SAVES_TIES) != 0)) {
+            size_t next = (way & SAVES_FIRST) != 0 ? i : i + 1;
+            size_t from = next > 0 ? line_start(curve, next - 1, output) : 0;
+            const char *line = json_string_value(json_array_get(lines, count++));
+            size_t len = line_start(curve, next, output) - from;
+            if (line == NULL || !str_contains(str_sub(output, from, len), line)) {
+                return false;
+            }
+            best = i;
+        }
+    }
+    return count == json_array_size(lines);
+}
+
+/* A single save, or one at every step, needs no condition and so shows nothing. */
+static bool decides_saves(const struct printed_curve *curve,
+                          bool max,
+                          struct str output,
+                          json_t *saves)
+{
+    const char *file = NULL;
+    json_t *lines = NULL;
+    json_object_foreach(saves, file, lines)
+    {
+        size_t count = json_array_size(lines);
+        for (unsigned way = 0; way < SAVES_WAYS_NR; way++) {
+            if (count > 1 && count < curve->points.len
+                && saves_follow(curve, max, way, output, lines)) {
+                return true;
+            }
         }
     }
     return false;
@@ -117,7 +185,9 @@ static bool can_replace(const struct printed_curve *curve,
     if (one->has_note || one->points.len == 0) {
         return false;
     }
-    return is_summary ? one->points.len == 1 && last_of(one).end > last_of(curve).end
+    /* A summary of all fits may follow one for each. */
+    bool is_once = one->points.len == 1 || one->points.len == count_fits(curve) + 1;
+    return is_summary ? is_once && last_of(one).end > last_of(curve).end
                       : last_of(one).value == last_of(curve).value;
 }
 
@@ -143,6 +213,9 @@ read_curve(const struct sweep_spec *spec, struct str output, json_t *metric)
         if (can_replace(&curve, &one, i > 1)) {
             json_put_str(metric, "series", name);
             printed_curve_fini(&curve);
+            while (i > 1 && one.points.len > 1) {
+                vec_remove_at(&one.points, 0);
+            }
             return one;
         }
         printed_curve_fini(&one);
@@ -171,6 +244,27 @@ mark_position(json_t *metric, size_t once_at, const struct training *training)
     }
 }
 
+size_t
+curves_start(const struct sweep_spec *spec, struct str output, const json_t *metrics)
+{
+    size_t start = SIZE_MAX;
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        const char *key = json_text(json_array_get(metrics, i), "key");
+        if (metric_role_of(str_from(key)) <= METRIC_ROLE_UNKNOWN
+            && strcmp(key, spec->objective.metric) != 0) {
+            continue;
+        }
+        AUTO_CURVE struct printed_curve curve = metric_source_curve(spec, output, key);
+        if (curve.points.len > 1) {
+            start = MIN_OF(curve.points.ptr[0].end - 1, start);
+        }
+    }
+    while (start != SIZE_MAX && start > 0 && output.ptr[start - 1] != '\n') {
+        start--;
+    }
+    return start;
+}
+
 void curves_describe(const struct sweep_spec *spec,
                      struct str output,
                      json_t *saves,
@@ -197,15 +291,16 @@ void curves_describe(const struct sweep_spec *spec,
             once_at[i] = last_of(&curve).end;
         } else if (fits == 1) {
             size_t start = curve.points.ptr[0].end;
-            training.starts[role] =
-                start > training.starts[role] ? start : training.starts[role];
-            training.keeps_best |=
-                keeps_best(&curve, metric_is_max(name, &known), output, saves);
+            training.starts[role] = MAX_OF(start, training.starts[role]);
+            bool max = metric_is_max(name, &known);
+            training.keeps_best |= keeps_best(&curve, max, output, saves);
+            json_put_bool(metric, "decides_saves",
+                          decides_saves(&curve, max, output, saves));
         } else {
             json_put_i64(metric, "fits", (int64_t)fits);
             /* The steps of a training loss may be the batches of each epoch. */
             size_t end = role > METRIC_ROLE_LOSS ? last_of(&curve).end : SIZE_MAX;
-            training.fits_end = end < training.fits_end ? end : training.fits_end;
+            training.fits_end = MIN_OF(end, training.fits_end);
         }
     }
     for (size_t i = 0; i < json_array_size(metrics); i++) {

@@ -9,7 +9,7 @@
 enum err_code matrix_preview(const struct spec_file *file,
                              const struct sweep_matrix *matrix,
                              json_t *plan,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* Warns if the sampler or pruner would compare results on different datasets. */
 void matrix_suggest(const struct sweep_spec *spec, warn_fn *warn);

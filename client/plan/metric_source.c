@@ -6,6 +6,7 @@
  * the nearest preceding line that contains the name. */
 #include "client/plan/plan.h"
 
+#include "base/minmax.h"
 #include "base/printable.h"
 #include "base/times.h"
 #include "core/output_guess.h"
@@ -68,7 +69,7 @@ static void read_lines(const struct metric_rules *rules,
                        points_fn *take,
                        void *ctx)
 {
-    struct metric_points points = { .items = { 0 } };
+    struct metric_points points = { .items = {} };
     size_t begin = 0;
     int64_t time_ms = 0; /* one second per line, as patterns are rate-limited */
     while (begin < output.len) {
@@ -143,7 +144,32 @@ static json_t *list_series(const struct series *chosen)
     return names;
 }
 
+/* Rows without steps that follow a preferred series, such as a DataFrame of folds after
+ * the validation result, list further results. They are no training curve. */
+/* NOLINTNEXTLINE(misc-no-recursion): the base of a name has no label */
+static bool lists_results(const struct sweep_spec *spec,
+                          struct str output,
+                          const struct series *rows,
+                          const struct printed_curve *curve)
+{
+    const struct wanted_name *wanted = rows->choice->wanted;
+    struct str word;
+    size_t at = 0;
+    if (!wanted->has_label || rows->stepped || curve->points.len == 0
+        || next_word(str_from(rows->example), &at, &word)) {
+        return false;
+    }
+    AUTO_FREE char *name = mem_strndup(wanted->base.ptr, wanted->base.len);
+    struct printed_curve preferred = metric_source_curve(spec, output, name);
+    size_t len = preferred.points.len;
+    bool follows =
+        len > 0 && preferred.points.ptr[len - 1].end < curve->points.ptr[0].end;
+    printed_curve_fini(&preferred);
+    return follows;
+}
+
 struct printed_curve
+/* NOLINTNEXTLINE(misc-no-recursion): as above */
 metric_source_curve(const struct sweep_spec *spec, struct str output, const char *name)
 {
     struct curve_reader reader = { .name = name };
@@ -166,7 +192,8 @@ metric_source_curve(const struct sweep_spec *spec, struct str output, const char
                               : NULL;
     if (chosen != NULL) {
         reader.curve.series = list_series(chosen);
-        reader.curve.is_of_parts = chosen->traits.part;
+        reader.curve.is_of_parts =
+            chosen->traits.part || lists_results(spec, output, chosen, &reader.curve);
     }
     metric_names_destroy(names);
     metric_rules_destroy(rules);
@@ -196,7 +223,7 @@ const char *metric_similar_name(const char *metric, json_t *names)
     json_object_foreach(names, name, value)
     {
         struct str theirs = output_last_word(name);
-        size_t len = word.len < theirs.len ? word.len : theirs.len;
+        size_t len = MIN_OF(word.len, theirs.len);
         bool begins_alike =
             len >= 3
             && output_word(str_sub(word, 0, len), str_sub(theirs, 0, len)) == 0;

@@ -62,10 +62,10 @@ json_t *option_reads_saves(const char *home)
             && str_split_next(&line, ' ', &word)) {
             AUTO_FREE char *file = mem_strndup(word.ptr, word.len);
             AUTO_FREE char *text = mem_strndup(line.ptr, line.len);
-            json_t *save = json_object_with("after", text);
-            json_put_i64(save, "count",
-                         json_int(json_object_get(saves, file), "count") + 1);
-            json_put(saves, file, save);
+            if (json_object_get(saves, file) == NULL) {
+                json_put(saves, file, json_array());
+            }
+            json_push(json_object_get(saves, file), json_utf8(text));
         }
     }
     return saves;

@@ -21,7 +21,7 @@ void parallel_warn(const struct sweep_spec *spec, uint64_t slots, warn_fn *warn)
     uint32_t advised = parallel_auto_limit(spec->sampler->learns, trials);
     uint32_t limit = spec->run.parallel > 0 ? spec->run.parallel : trials;
     uint64_t available = slots > 0 ? slots : spec->run.parallel;
-    uint32_t concurrent = (uint32_t)min_u64(available, min_u64(limit, trials));
+    uint32_t concurrent = (uint32_t)MIN_OF(available, MIN_OF(limit, trials));
     /* Twice the advice is over half of the budget, and well beyond the start-up phase.
      */
     if (advised == 0 || concurrent <= 2 * advised || covers_space(spec)) {
@@ -44,7 +44,7 @@ static uint64_t slots_of(const struct pool_spec *pool)
         IGNORE_ERR(
             num_parse_u64(str_from(environ_or("SLURM_JOB_NUM_NODES", "1")), &nodes),
             "there is at least one");
-        jobs = min_u64(jobs, nodes);
+        jobs = MIN_OF(jobs, nodes);
     }
     return jobs * (pool->slots > 0 ? pool->slots : 1);
 }

@@ -40,7 +40,7 @@ struct contest {
 /* Adds the pruner of the sweep file, then those of `list`, which has the syntax of
  * --rules. If there are none, it adds all pruners. */
 enum err_code
-contest_add_rules(struct contest *contest, const char *list, struct err *err) MUST_USE;
+contest_add_rules(struct contest *contest, const char *list, struct err *err);
 
 /* Appends a row for each pruner and order. Limits `trials` to the number of curves. */
 void contest_run(struct contest *contest, json_t *rows);
@@ -60,7 +60,7 @@ struct sweep_spec;
 enum err_code metric_source_lines(const struct sweep_spec *spec,
                                   struct str output,
                                   json_t **lines_out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 struct printed_point {
     size_t end; /* of its line in the output */
@@ -90,22 +90,28 @@ const char *metric_similar_name(const char *metric, json_t *names);
 /* ---- curves.c: finds several fits, and a best epoch that is kept, in a trial's
  * output. Pure. */
 
-/* Adds `series`, `fits`, `summary` and `keeps_best` (docs/reference/json.md) to the
- * report's `metrics`. `saves` is from option_reads_saves. */
+/* Adds `series`, `fits`, `summary`, `keeps_best` and `decides_saves`
+ * (docs/reference/json.md) to the report's `metrics`. `saves` is from
+ * option_reads_saves. */
 void curves_describe(const struct sweep_spec *spec,
                      struct str output,
                      json_t *saves,
                      json_t *metrics);
+/* Where the line with the first point of a curve starts; SIZE_MAX: none is printed. */
+size_t
+curves_start(const struct sweep_spec *spec, struct str output, const json_t *metrics);
+/* The end of the last occurrence; 0 if there is none. */
+size_t output_find_last_end(struct str output, struct str text);
 
 /* ---- option_reads.c: finds the argparse options that a tried program never reads. */
 
 /* Makes Python programs that start from now on record their reads in `home`. */
-enum err_code option_reads_watch(const char *home, struct err *err) MUST_USE;
+enum err_code option_reads_watch(const char *home, struct err *err);
 /* Sets `unread` in rows of the report's `delivery`. The trial must have run to its end.
  */
 void option_reads_mark(const char *home, json_t *delivery);
-/* Maps the files that the program saved to {count, after}, where `after` is the last
- * line with a number that it had printed before the last save. Owned. */
+/* Maps the files that the program saved to arrays: for each save, the last line with
+ * a number that it had printed before. Owned. */
 json_t *option_reads_saves(const char *home) MUST_USE;
 /* Lists the files of one kind of event: "imported" for the project's Python files that
  * ran, or "reloaded" for those that were read only after being written. Owned. */
@@ -132,6 +138,31 @@ struct outside_writes {
 /* After the trial. It needs only `found` and `home`. */
 void outside_writes_read(struct outside_writes writes,
                          const struct trial_directories *trial);
+
+/* ---- fetched_data.c: gives the project the data that a tried program fetched. */
+
+/* Starts zeroed. */
+struct fetched_data {
+    char *project, *copy; /* real paths of their tops */
+    const char *workdir;  /* borrowed from the sweep */
+    json_t *files;        /* by their names, when they were last written */
+};
+
+/* After the trial: moves what may be data from its copy into the temporary `home`. */
+void fetched_data_take(struct fetched_data *data,
+                       const char *home,
+                       const struct trial_directories *trial);
+/* Of the data, by name. `curve_start` is from curves_start. New reference. */
+json_t *fetched_data_hashes(const struct fetched_data *data,
+                            const char *home,
+                            struct str output,
+                            size_t curve_start) MUST_USE;
+/* Moves the files that the keys name on into the project. Replaces none. */
+enum err_code fetched_data_leave(const struct fetched_data *data,
+                                 const char *home,
+                                 json_t *names,
+                                 struct err *err);
+void fetched_data_fini(struct fetched_data *data);
 
 /* ---- parallel_warning.c: warns when most trials would start before the first result.
  */
@@ -165,7 +196,7 @@ uint64_t preview_count_trials(const struct sweep_spec *spec, struct point_count 
 enum err_code preview_samples(const char *imports,
                               const struct sweep_spec *spec,
                               json_t *samples,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* {params, drawn}, where `drawn` names the parameters without a guess. */
 json_t *preview_guess(const struct sweep_spec *spec);
@@ -206,6 +237,8 @@ const struct trial_observer *saved_files_observer(const struct saved_files *file
 
 /* Adds `wrote_files` and `result_files`, of the trial's working directory. */
 void saved_files_report(const struct saved_files *files, json_t *report);
+/* Empty without saved_files_watch. */
+const struct fetched_data *saved_files_fetched(const struct saved_files *files);
 
 /* Passes each collected file to delivery_read_file. */
 void saved_files_deliver(const struct saved_files *files, struct delivery *delivery);
@@ -233,7 +266,7 @@ json_t *try_defaults(const struct sweep_spec *spec, const char *directory) MUST_
 enum err_code try_point(const struct sweep_spec *spec,
                         const json_t *defaults,
                         double *x_out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* Moves the parameter `name` of the point to a nearby value, and others only if the
  * space requires it. False: it has no other value. */
@@ -246,9 +279,10 @@ json_t *try_value_json(const struct space *space, size_t i, double x) MUST_USE;
  * output. */
 
 struct try_options {
-    const char *limit; /* replaces `run.time_limit`; may be NULL */
-    const char *gpu;   /* the device whose use is observed; may be NULL */
-    double gpu_mib;    /* its used memory before the trial; NaN: unknown */
+    const char *limit;  /* replaces `run.time_limit`; may be NULL */
+    const char *gpu;    /* the device whose use is observed; may be NULL */
+    double gpu_mib;     /* its used memory before the trial; NaN: unknown */
+    const json_t *data; /* `data` of the report of a trial with other values; or NULL */
 };
 
 /* Rewrites a sweep file to run the point x with a time limit, without pruning, retries,
@@ -258,7 +292,7 @@ enum err_code try_sweep_text(struct str original,
                              const double *x,
                              const struct try_options *options,
                              char **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* The one-trial sweep after it ran. Borrowed. */
 struct try_source {
@@ -272,8 +306,7 @@ struct try_source {
 };
 
 /* Fills `report` with the fields that docs/reference/json.md lists for `plan --try`. */
-enum err_code
-try_report(const struct try_source *run, json_t *report, struct err *err) MUST_USE;
+enum err_code try_report(const struct try_source *run, json_t *report, struct err *err);
 
 /* ---- try_scaled.c: tells a number that the program scales from one that it ignores.
  *

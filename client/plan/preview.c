@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "client/plan/rungs.h"
 #include "client/project/project.h"
 #include "coordinator/engine/schedule/suggest.h"
@@ -127,7 +128,7 @@ static enum err_code sample_json(const struct sweep_spec *spec,
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     AUTO_JSON json_t *params = NULL;
-    struct argv argv = { 0 };
+    struct argv argv = {};
     const struct command_setting setting = { .seed = spec_run_seed(spec, trial),
                                              .number = trial };
     space_print_json(spec->space, x, &text);
@@ -158,7 +159,7 @@ enum err_code preview_samples(const char *imports,
     find_given(imports, spec, &given);
     uint64_t trials = sweep_spec_trials(spec);
     uint32_t count = trials != 0 && trials < SAMPLES ? (uint32_t)trials : SAMPLES;
-    size_t own = given.len < count ? given.len : count;
+    size_t own = MIN_OF(given.len, count);
     struct suggest_answer more = first_points(spec, &given, count - (uint32_t)own);
     enum err_code code =
         more.failed ? err_set(err, more.err.code, "%s", more.err.msg) : ERR_OK;
@@ -206,7 +207,7 @@ static void add_count(json_t *plan, const char *key, uint64_t count)
 json_t *preview_project(const struct spec_file *file, const struct sweep_spec *spec)
 {
     struct package_info info = { .files = 0 };
-    struct err err = { 0 };
+    struct err err = {};
     json_t *project = json_object();
     if (!spec->project.package || file->project.folder == NULL) {
         return project;

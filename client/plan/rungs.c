@@ -93,7 +93,9 @@ json_t *plan_rungs(const struct sweep_spec *spec)
             continue;
         }
         if (depends_on_length(rule)) {
-            json_push(rows, row_of(rule, 0));
+            json_t *row = row_of(rule, 0);
+            json_put_optional(row, "length", rule->length);
+            json_push(rows, row);
         } else {
             add_brackets(rule, rows);
         }
@@ -161,6 +163,10 @@ static int64_t bracket_at(const json_t *rungs, size_t i)
 static void print_steps(const json_t *row, struct strbuf *out)
 {
     const json_t *steps = json_object_get(row, "steps");
+    if (json_str(row, "length") != nullptr) {
+        strbuf_addf(out, "shares of each trial's '%s'\n", json_str(row, "length"));
+        return;
+    }
     if (steps == NULL) {
         strbuf_adds(out, "known when the first trial has finished\n");
         return;

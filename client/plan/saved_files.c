@@ -35,6 +35,7 @@ struct saved_files {
     VEC(struct saved_file) saved;
     json_t *results; /* see result_files_add */
     struct outside_writes writes;
+    struct fetched_data fetched;
 };
 
 json_t *input_files(const struct sweep_spec *spec)
@@ -185,6 +186,9 @@ static void on_exited(void *ctx, const struct trial_directories *directories)
     }
     visit_files(files, directories->scratch, collect_file);
     visit_files(files, directories->checkpoint, collect_checkpoint_file);
+    if (files->writes.found != NULL) {
+        fetched_data_take(&files->fetched, files->writes.home, directories);
+    }
 }
 
 struct saved_files *saved_files_create(const struct sweep_spec *spec)
@@ -209,6 +213,7 @@ void saved_files_destroy(struct saved_files *files)
     map_u64_fini(&files->inputs);
     mem_free(files->merged);
     json_decref(files->results);
+    fetched_data_fini(&files->fetched);
     mem_free(files);
 }
 
@@ -228,6 +233,11 @@ void saved_files_report(const struct saved_files *files, json_t *report)
     if (json_array_size(files->results) > 0) {
         json_put(report, "result_files", json_incref(files->results));
     }
+}
+
+const struct fetched_data *saved_files_fetched(const struct saved_files *files)
+{
+    return &files->fetched;
 }
 
 static void add_lines(struct str text, struct strbuf *out)

@@ -264,9 +264,9 @@ enum err_code try_point(const struct sweep_spec *spec,
 
 bool try_point_move(const struct sweep_spec *spec, const char *name, double *x)
 {
-    size_t i = (size_t)space_find(spec->space, name);
-    double before = x[i];
-    if (isnan(before)) { /* the trial asked for it */
+    size_t i = (size_t)space_find_all(spec->space, name);
+    double before = i < spec->space->len ? x[i] : (double)NAN;
+    if (isnan(before)) { /* it is computed, or the trial asked for it */
         return false;
     }
     AUTO_JSON json_t *avoided = json_object();

@@ -13,6 +13,7 @@
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
+#include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_seeds.h"
@@ -138,7 +139,7 @@ static enum err_code put_argv(const struct try_source *run,
                               json_t *report,
                               struct err *err)
 {
-    struct argv argv = { 0 };
+    struct argv argv = {};
     const struct command_setting setting = { .seed = spec_run_seed(run->spec, 0) };
     const struct space *space = run->spec->space;
     AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
@@ -421,7 +422,7 @@ static json_t *list_choices(const struct space *space)
 /* Whether the program gets the parameter other than through winnow's variables. */
 static bool is_passed(const struct sweep_spec *spec, const char *name)
 {
-    size_t i = (size_t)space_find(spec->space, name);
+    size_t i = (size_t)space_find_all(spec->space, name);
     return spec->config != NULL || command_uses_param(spec->command, i)
            || (spec->wandb != NULL && wandb_spec_uses_param(spec->wandb, i));
 }
@@ -439,7 +440,7 @@ static void put_delivery(const struct try_source *run,
     AUTO_JSON json_t *choices = list_choices(space);
     AUTO_DELIVERY struct delivery *delivery =
         delivery_create(str_from(command), str_from(argv));
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         const char *name = space->params[i].name;
         const struct delivery_param param = { .name = name,
                                               .given = json_object_get(given, name),
@@ -447,7 +448,9 @@ static void put_delivery(const struct try_source *run,
                                                   json_object_get(run->defaults, name),
                                               .choices =
                                                   json_object_get(choices, name) };
-        if (param.given != NULL) {
+        if (param.given != NULL
+            && (!space_is_operand(space, i)
+                || command_uses_param(run->spec->command, i))) {
             delivery_expect(delivery, &param);
         }
     }
@@ -489,6 +492,26 @@ static void put_stop_warning(const struct try_source *run, json_t *report)
     if (warning != NULL && strcmp(json_text(report, "end"), "ended") == 0) {
         json_put_str(report, "stop_warning", warning);
     }
+}
+
+static enum err_code leave_data(const struct try_source *run,
+                                struct str log,
+                                json_t *report,
+                                struct err *err)
+{
+    const struct fetched_data *data = saved_files_fetched(run->files);
+    size_t start = curves_start(run->spec, log, json_object_get(report, "metrics"));
+    AUTO_JSON json_t *hashes = fetched_data_hashes(data, run->home, log, start);
+    if (json_object_size(hashes) == 0) {
+        return ERR_OK;
+    }
+    json_put(report, "data", json_incref(hashes));
+    if (!json_equal(hashes, run->options->data)) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *names = project_paths_list(hashes);
+    json_put_str(report, "fetched", names);
+    return fetched_data_leave(data, run->home, hashes, err);
 }
 
 enum err_code try_report(const struct try_source *run, json_t *report, struct err *err)
@@ -536,5 +559,7 @@ enum err_code try_report(const struct try_source *run, json_t *report, struct er
     put_stop_warning(run, report);
     put_delivery(run, json_object_get(listed, "params"), trial, strbuf_str(&log),
                  report);
-    return put_warnings(look, run->sweep_id, report, err);
+    return leave_data(run, strbuf_str(&log), report, err) != ERR_OK
+               ? err->code
+               : put_warnings(look, run->sweep_id, report, err);
 }

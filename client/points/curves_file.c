@@ -70,7 +70,7 @@ static const json_t *either(const json_t *row, const char *a, const char *b)
 /* The training's parameters. Rules can be compared without them. */
 static void read_point(struct reader *reader, const json_t *row, struct draft *draft)
 {
-    struct err err = { 0 };
+    struct err err = {};
     const struct space *space = reader->spec->space;
     AUTO_JSON json_t *given = NULL;
     draft->x = mem_alloc_array(space->len, sizeof *draft->x);
@@ -215,7 +215,7 @@ take_curves(struct reader *reader, struct curves_file *file, struct err *err)
         double *seconds = NULL;
         enum err_code code = seconds_of(draft, &seconds, err);
         if (code != ERR_OK) {
-            err_wrap(err, "config %s", config);
+            (void)err_wrap(err, "config %s", config);
             return code;
         }
         struct sim_curve curve = { .curve = draft->losses,
@@ -223,7 +223,7 @@ take_curves(struct reader *reader, struct curves_file *file, struct err *err)
                                    .x = mem_take(&draft->x) };
         curve.objective = sim_objective(&curve.curve, reader->spec->objective.read,
                                         reader->spec->stop_goal == GOAL_MAX);
-        draft->losses = (struct curve){ 0 };
+        draft->losses = (struct curve){};
         vec_push(&file->curves, curve);
     }
     return file->curves.len > 0
@@ -318,13 +318,13 @@ static enum err_code read_rows(const struct points_file *source,
                                struct err *err)
 {
     struct reader reader = { .spec = columns->spec, .own = *own, .columns = columns };
-    struct curves_file file = { .curves = { 0 } };
+    struct curves_file file = { .curves = {} };
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < source->table.lines.len && code == ERR_OK; i++) {
         code = add_row(&reader, json_array_get(source->table.rows, i), err);
         if (code != ERR_OK) {
-            err_wrap(err, "%s %zu, row %zu", source->unit, source->table.lines.ptr[i],
-                     i + 1);
+            (void)err_wrap(err, "%s %zu, row %zu", source->unit,
+                           source->table.lines.ptr[i], i + 1);
         }
     }
     if (code == ERR_OK) {
@@ -396,8 +396,8 @@ find_attempts(const json_t *rows, const char *metric, struct map_str *attempts)
  * first. */
 static void choose_exported(struct points_file *file, const char *metric)
 {
-    struct map_str attempts = { 0 };
-    struct map_str seen = { 0 };
+    struct map_str attempts = {};
+    struct map_str seen = {};
     json_t *rows = file->table.rows;
     json_t *chosen = json_array();
     size_t len = 0;
@@ -485,7 +485,7 @@ enum err_code curves_file_read(const char *path,
                                struct err *err)
 {
     AUTO_POINTS_FILE struct points_file file = { .is_json = false };
-    struct map_str known = { 0 };
+    struct map_str known = {};
     add_known(spec, &known);
     enum err_code code = points_file_read(path, (struct study_choice){ .name = NULL },
                                           &known, NULL, &file, err);
@@ -505,7 +505,7 @@ enum err_code curves_file_read(const char *path,
         code = check_lengths(out, err);
     }
     if (code != ERR_OK) {
-        err_wrap(err, "%s", path);
+        (void)err_wrap(err, "%s", path);
     }
     return code;
 }
@@ -586,7 +586,7 @@ enum err_code curves_file_ask(const struct where *where,
     }
     code = read_file(&file, spec, out, err);
     if (code != ERR_OK) {
-        err_wrap(err, "sweep '%s', %s", sweep, spec->stop_metric);
+        (void)err_wrap(err, "sweep '%s', %s", sweep, spec->stop_metric);
     }
     return code;
 }

@@ -27,13 +27,13 @@ struct curves_file {
 enum err_code curves_file_read(const char *path,
                                const struct sweep_spec *spec,
                                struct curves_file *out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* The curves of the sweep's finished trials, of the newest attempt of each. */
 enum err_code curves_file_ask(const struct where *where,
                               const char *sweep,
                               const struct sweep_spec *spec,
                               struct curves_file *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 void curves_file_fini(struct curves_file *file);
 
 #endif

@@ -39,7 +39,7 @@ static void add_result(const struct points_for *points,
     const char *missing = missing_objective(points->spec, values);
     json_t *params = NULL;
     int64_t step = 0;
-    struct err why = { 0 };
+    struct err why = {};
     if (missing != NULL && !result->pruned) {
         AUTO_FREE char *reason = mem_printf("it has no value for '%s'", missing);
         import_row_skip(points, at, "no_value", reason, report);
@@ -75,9 +75,9 @@ static bool is_foreign_param(const struct point_columns *columns, const char *na
 {
     const struct space *space = columns->spec->space;
     if (columns->nested != NULL) {
-        return space_find(space, name) < 0;
+        return space_find_all(space, name) < 0;
     }
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         if (columns->params[i] != NULL && strcmp(columns->params[i], name) == 0) {
             return false;
         }
@@ -145,6 +145,28 @@ static void warn_of_equal_points(const struct points_for *points,
     }
 }
 
+/* `guessed` has the parameters that were reported already. */
+static void note_guesses(const struct point_columns *columns,
+                         const json_t *row,
+                         const json_t *params,
+                         bool *guessed,
+                         json_t *report)
+{
+    const struct space *space = columns->spec->space;
+    for (size_t i = 0; i < space->len; i++) {
+        const char *name = space->params[i].name;
+        const json_t *guess = json_object_get(columns->guesses, name);
+        if (guess != nullptr && !guessed[i] && json_object_get(params, name) != nullptr
+            && point_columns_fit(columns, row, i, &(double){}) == FIT_MISSING) {
+            AUTO_FREE char *text = json_dump_line(guess);
+            guessed[i] = true;
+            import_report_note(report,
+                               "results without '%s' count as results of its guess, %s",
+                               name, text);
+        }
+    }
+}
+
 static enum err_code add_results(const struct points_for *points,
                                  json_t *items,
                                  json_t *report,
@@ -152,6 +174,8 @@ static enum err_code add_results(const struct points_for *points,
 {
     AUTO_JSON json_t *seen = json_object();
     size_t first = json_array_size(items);
+    AUTO_FREE bool *guessed =
+        mem_alloc_array(points->spec->space->len, sizeof *guessed);
     size_t pruned = 0;
     for (size_t i = 0; i < points->file.table.lines.len; i++) {
         struct row_result result;
@@ -165,9 +189,11 @@ static enum err_code add_results(const struct points_for *points,
         }
         if (json_array_size(items) > before) {
             pruned += result.pruned ? 1 : 0;
-            warn_of_foreign_params(&points->columns,
-                                   json_array_get(points->file.table.rows, i), seen,
-                                   report);
+            json_t *row = json_array_get(points->file.table.rows, i);
+            warn_of_foreign_params(&points->columns, row, seen, report);
+            note_guesses(&points->columns, row,
+                         json_object_get(json_array_get(items, before), "params"),
+                         guessed, report);
         }
     }
     warn_of_equal_points(points, items, first, report);
@@ -444,6 +470,39 @@ static void note_numbered_values(const struct point_columns *columns, json_t *re
     }
 }
 
+static void put_guesses(const struct space *space, json_t *guesses)
+{
+    for (size_t i = 0; i < space->len; i++) {
+        const struct param *param = &space->params[i];
+        if (param->has_guess) {
+            AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+            json_t *guess = nullptr;
+            value_print_json(space_value(space, i, param->guess), &text);
+            IGNORE_ERR(json_parse(strbuf_cstr(&text), text.len, &guess, nullptr),
+                       "it was just printed");
+            json_put(guesses, param->name, guess);
+        }
+    }
+}
+
+/* The values of parameters that were added since the source ran. A follow-up sweep
+ * guesses the best trial, and lists its sources from the newest on: the sweep that
+ * added a parameter still has the value of the older ones. `other` may be NULL. */
+static json_t *guesses_for(const struct import_target *target,
+                           const struct sweep_spec *other)
+{
+    json_t *guesses = json_object();
+    put_guesses(target->spec->space, guesses);
+    json_object_update(guesses, target->guesses);
+    for (size_t i = 0; other != nullptr && i < space_len_all(other->space); i++) {
+        json_object_del(guesses, other->space->params[i].name);
+    }
+    if (other != nullptr && target->guesses != nullptr) {
+        put_guesses(other->space, target->guesses);
+    }
+    return guesses;
+}
+
 enum err_code import_read(const struct import_target *target,
                           const struct import_source *source,
                           json_t *items,
@@ -467,6 +526,8 @@ enum err_code import_read(const struct import_target *target,
             "them under 'space', with 'open: true'",
             reading.view.name);
     }
+    AUTO_JSON json_t *guesses = guesses_for(target, reading.other);
+    reading.points.columns.guesses = guesses;
     note_numbered_values(&reading.points.columns, report);
     const char *task = source->sweep != NULL ? reading.other->name : reading.shown;
     size_t first = json_array_size(items);
@@ -514,7 +575,9 @@ enum err_code import_read_all(const struct import_target *target,
                               json_t *lines,
                               struct err *err)
 {
+    AUTO_JSON json_t *guesses = json_object();
     struct import_target current = *target;
+    current.guesses = guesses;
     AUTO_SWEEP_SPEC struct sweep_spec *extended = NULL;
     for (size_t i = 0; i < target->spec->imports_len; i++) {
         const struct import_source *source = &target->spec->imports[i];
@@ -526,6 +589,12 @@ enum err_code import_read_all(const struct import_target *target,
                                    : optuna_display_path(source->file);
         strbuf_addf(&line, "import of %s '%s'",
                     source->sweep != NULL ? "sweep" : "file", name);
+        if (source->file != nullptr && optuna_path_has_password(source->file)) {
+            return err_set(err, ERR_INVALID,
+                           "%s: the URL has a password, which would be stored with the "
+                           "sweep: pass it in a variable such as PGPASSWORD",
+                           strbuf_cstr(&line));
+        }
         enum err_code code = read_within_limit(&current, source, items, report, err);
         import_report_add(report, "imported",
                           (long long)(json_array_size(items) - before));
@@ -539,12 +608,6 @@ enum err_code import_read_all(const struct import_target *target,
         strbuf_adds(&line, ": ");
         import_report_print(report, &line);
         json_push(lines, json_utf8(strbuf_cstr(&line)));
-        if (source->file != NULL && optuna_path_has_password(source->file)) {
-            import_report_note(
-                report,
-                "warning: the URL's password is stored with the sweep file and sent to "
-                "agents: pass it in the environment instead, such as PGPASSWORD");
-        }
         import_report_details(report, lines);
         /* Later sources are read with the parameters that this one adds. */
         const json_t *added = json_object_get(json_array_get(items, before), "space");

@@ -7,6 +7,7 @@
 
 #include "analysis/analysis.h"
 #include "analysis/related.h"
+#include "base/minmax.h"
 #include "core/pareto.h"
 #include "core/spec/expr.h"
 #include "core/spec/guess.h"
@@ -131,7 +132,7 @@ read_candidates(struct candidates *candidates, json_t *report, struct err *err)
     for (size_t row = 0; row < points->file.table.lines.len; row++) {
         struct candidate candidate = { .row = row };
         struct row_result result;
-        struct err why = { 0 };
+        struct err why = {};
         enum err_code code = import_row_read(points, row, report, &result, err);
         if (code != ERR_OK) {
             return code;
@@ -163,8 +164,8 @@ static void keep_comparable(const struct candidates *candidates, bool *keep)
     enum row_class best = CLASS_NR;
     int64_t step = INT64_MIN;
     for (size_t i = 0; i < candidates->list.len; i++) {
-        best = list[i].class < best ? list[i].class : best;
-        step = list[i].step > step ? list[i].step : step;
+        best = MIN_OF(list[i].class, best);
+        step = MAX_OF(list[i].step, step);
     }
     for (size_t i = 0; i < candidates->list.len; i++) {
         keep[i] =
@@ -187,7 +188,7 @@ rank_by_front(const struct candidates *candidates, const bool *keep, double *out
     pareto_ranks_constrained(results, missed, rank);
     pareto_crowding(results, rank, out);
     for (size_t i = 0; i < len; i++) {
-        out[i] = rank[i] + 0.5 / (1 + (out[i] > 0 ? out[i] : 0));
+        out[i] = rank[i] + 0.5 / (1 + (MAX_OF(out[i], 0)));
     }
 }
 
@@ -201,7 +202,7 @@ static void average_equal_points(struct candidates *candidates)
     AUTO_FREE double *sums = mem_alloc_array(len * dims, sizeof *sums);
     AUTO_FREE size_t *counts = mem_alloc_array(len, sizeof *counts);
     AUTO_FREE size_t *firsts = mem_alloc_array(len, sizeof *firsts);
-    struct map_str by_point = { 0 };
+    struct map_str by_point = {};
     for (size_t i = 0; i < len; i++) {
         const struct candidate *candidate = &candidates->list.ptr[i];
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);

@@ -197,7 +197,7 @@ static void warn_of_infeasible(const struct sweep_spec *spec,
     size_t count = 0;
     for (size_t t = 0; t < list_len(study, "trials"); t++) {
         const json_t *trial = list_item(study, "trials", t);
-        double results[RESULTS_MAX] = { 0 };
+        double results[RESULTS_MAX] = {};
         for (size_t i = 0; i < results_len(spec); i++) {
             results[i] = field_value(study, trial, fields[i]);
         }

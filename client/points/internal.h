@@ -12,7 +12,6 @@
 /* points->spec has the space, sampler and seed of this sweep, and the objectives and
  * constraints of the related task. Appends {"params", "related": task} to `items` for
  * each point to try, the best first, and fills in the report (import_rows.c). */
-MUST_USE
 enum err_code import_related(const struct points_for *points,
                              const char *task,
                              json_t *items,
@@ -33,7 +32,6 @@ void study_ranking_fini(struct study_ranking *ranking);
 
 /* Makes `view` rank results as the study of a related task does. With a goal in
  * `source`, it has only the source's metric, or else the study's first objective. */
-MUST_USE
 enum err_code import_study_ranking(const json_t *study,
                                    const struct import_source *source,
                                    struct study_ranking *ranking,
@@ -42,7 +40,6 @@ enum err_code import_study_ranking(const json_t *study,
 
 /* Adds the results that `spec` needs to the rows of file->study, and notes on the
  * mapping to `report`. ERR_INVALID: the objectives or their directions differ. */
-MUST_USE
 enum err_code import_study_results(const struct sweep_spec *spec,
                                    const struct import_source *source,
                                    struct points_file *file,
@@ -58,6 +55,6 @@ enum err_code import_study_results(const struct sweep_spec *spec,
  * ambiguous or contradicts its column. */
 enum err_code point_numbers_convert(const struct points_file *file,
                                     const struct map_str *used,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 #endif

@@ -236,7 +236,7 @@ static enum err_code ask_optuna(const struct storage *storage,
     const char *const pythons[] = { chosen != NULL ? chosen : "python3", "python" };
     for (size_t i = 0; i < (chosen != NULL ? 1 : ARRAY_LEN(pythons)); i++) {
         AUTO_JSON json_t *response = NULL;
-        struct err cause = { 0 };
+        struct err cause = {};
         enum err_code code = run_python(pythons[i], storage, choice, &response, &cause);
         const char *missing = json_str(response, "missing");
         if (code == ERR_OK && missing == NULL) {
@@ -248,11 +248,12 @@ static enum err_code ask_optuna(const struct storage *storage,
                            cause.msg);
         }
         if (i == 0) {
-            err_set(err, ERR_UNSUPPORTED,
-                    "reading the %s needs Optuna: run `pip install optuna`, or set "
-                    "WINNOW_PYTHON to a Python that has it (%s%s)",
-                    storage->noun, missing != NULL ? "tried " : "",
-                    missing != NULL ? missing : cause.msg);
+            (void)err_set(
+                err, ERR_UNSUPPORTED,
+                "reading the %s needs Optuna: run `pip install optuna`, or set "
+                "WINNOW_PYTHON to a Python that has it (%s%s)",
+                storage->noun, missing != NULL ? "tried " : "",
+                missing != NULL ? missing : cause.msg);
         }
     }
     return ERR_UNSUPPORTED;

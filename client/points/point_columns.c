@@ -186,8 +186,8 @@ static void find_params(const struct names *names, struct point_columns *out)
             out->prefix = param_heads[h];
         }
     }
-    out->params = mem_alloc_array(space->len, sizeof *out->params);
-    for (size_t i = 0; i < space->len; i++) {
+    out->params = mem_alloc_array(space_len_all(space), sizeof *out->params);
+    for (size_t i = 0; i < space_len_all(space); i++) {
         out->params[i] = column_of(names, out->prefix, space->params[i].name);
     }
 }
@@ -204,14 +204,14 @@ static void find_nested(const struct points_file *file,
     }
     out->nested = group;
     out->prefix = "params.";
-    for (size_t i = 0; i < out->spec->space->len; i++) {
+    for (size_t i = 0; i < space_len_all(out->spec->space); i++) {
         mem_free(mem_take(&out->params[i]));
     }
 }
 
 static bool is_param(const struct point_columns *columns, const char *column)
 {
-    for (size_t i = 0; i < columns->spec->space->len; i++) {
+    for (size_t i = 0; i < space_len_all(columns->spec->space); i++) {
         if (columns->params[i] != NULL && strcmp(columns->params[i], column) == 0) {
             return true;
         }
@@ -335,7 +335,7 @@ static enum err_code convert_numbers(const struct points_file *file,
                                      const struct point_columns *columns,
                                      struct err *err)
 {
-    CLEANUP(map_str_fini) struct map_str used = { 0 };
+    CLEANUP(map_str_fini) struct map_str used = {};
     const char *const results[] = { columns->value, columns->metric,
                                     columns->numbered_len > 0 ? "values_0" : NULL };
     const struct space *space = columns->spec->space;
@@ -382,7 +382,8 @@ enum err_code point_columns_find(const struct sweep_spec *spec,
 
 void point_columns_fini(struct point_columns *columns)
 {
-    for (size_t i = 0; columns->params != NULL && i < columns->spec->space->len; i++) {
+    for (size_t i = 0;
+         columns->params != NULL && i < space_len_all(columns->spec->space); i++) {
         mem_free(columns->params[i]);
     }
     mem_free(columns->params);
@@ -491,6 +492,34 @@ enum cell_fit point_columns_fit(const struct point_columns *columns,
     return FIT_NEAREST;
 }
 
+/* A row without any parameter is probably of another program, and gets no guesses. */
+static enum err_code fill_missing(const struct point_columns *columns,
+                                  const json_t *row,
+                                  size_t i,
+                                  double *out,
+                                  struct err *err)
+{
+    const struct space *space = columns->spec->space;
+    const struct param *param = &space->params[i];
+    bool may_guess = false;
+    for (size_t k = 0; columns->guesses != nullptr && k < space->len && !may_guess;
+         k++) {
+        may_guess = find_param_cell(columns, row, k, &(const json_t *){});
+    }
+    const json_t *guess = json_object_get(columns->guesses, param->name);
+    return may_guess && guess != nullptr
+               ? param_cell_read(space, i, guess, DECIMAL_TYPED, out, err)
+               : err_set(err, ERR_INVALID,
+                         "the point needs a value for '%s', but no column or key has "
+                         "that name%s%s",
+                         param->name,
+                         may_guess ? "; give the value that it had then as its `guess`"
+                                   : "",
+                         columns->nested != NULL && param->when == NULL
+                             ? "; if the parameter is conditional, give it a `when`"
+                             : "");
+}
+
 enum err_code point_columns_point(const struct point_columns *columns,
                                   const json_t *row,
                                   json_t **params_out,
@@ -509,21 +538,27 @@ enum err_code point_columns_point(const struct point_columns *columns,
         }
         const json_t *cell = NULL;
         if (space_is_on_request(space, i)
-            && point_columns_fit(columns, row, i, &(double){ 0 }) == FIT_MISSING) {
+            && point_columns_fit(columns, row, i, &(double){}) == FIT_MISSING) {
             continue;
         }
         if (!find_param_cell(columns, row, i, &cell)) {
-            return err_set(err, ERR_INVALID,
-                           "the point needs a value for '%s', but no column or key has "
-                           "that name%s",
-                           param->name,
-                           columns->nested != NULL && param->when == NULL
-                               ? "; if the parameter is conditional, give it a `when`"
-                               : "");
+            if (fill_missing(columns, row, i, &x[i], err) != ERR_OK) {
+                return ERR_INVALID;
+            }
+            continue;
         }
         enum err_code code = read_param(columns, i, cell, &x[i], err);
         if (code != ERR_OK) {
             return code;
+        }
+    }
+    for (size_t i = space->len; i < space_len_all(space); i++) {
+        const json_t *cell = nullptr;
+        AUTO_JSON json_t *given = find_param_cell(columns, row, i, &cell)
+                                      ? point_columns_plain(columns, cell)
+                                      : nullptr;
+        if (point_check_computed(space, i, x, given, err) != ERR_OK) {
+            return ERR_INVALID;
         }
     }
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
@@ -540,7 +575,7 @@ enum err_code point_columns_strict(const struct sweep_spec *spec,
     /* It is not modified. NOLINTNEXTLINE(performance-no-int-to-ptr) */
     json_object_foreach((json_t *)(uintptr_t)params, name, value)
     {
-        if (space_find(spec->space, name) >= 0) {
+        if (space_find_all(spec->space, name) >= 0) {
             continue;
         }
         AUTO_JSON json_t *alone = json_object();

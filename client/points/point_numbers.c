@@ -127,7 +127,7 @@ enum err_code point_numbers_convert(const struct points_file *file,
     for (size_t i = 0; i < table->lines.len && code == ERR_OK; i++) {
         code = convert_row(&conversion, json_array_get(table->rows, i), err);
         if (code != ERR_OK) {
-            err_wrap(err, "line %zu", table->lines.ptr[i]);
+            (void)err_wrap(err, "line %zu", table->lines.ptr[i]);
         }
     }
     map_str_fini(&conversion.places);

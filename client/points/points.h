@@ -25,12 +25,12 @@ struct import_target {
     const char *directory; /* that paths are relative to; NULL: the working directory */
     const struct table_options *options; /* for a table; NULL: none */
     bool may_sample; /* as in optuna_study.c; the report then has "sample_share" */
+    json_t *guesses; /* by name, of the sweeps among earlier sources; or NULL */
 };
 
 /* Appends what STEER_IMPORT takes (coordinator/engine/event.h) to the array `items`,
  * and counts the rows that are left out in `report` (import_rows.c). The first new
  * item may have "space", the parameters that the source adds to an open space. */
-MUST_USE
 enum err_code import_read(const struct import_target *target,
                           const struct import_source *source,
                           json_t *items,
@@ -39,7 +39,6 @@ enum err_code import_read(const struct import_target *target,
 
 /* Reads all sources that the target's file names, each of which must give something.
  * Appends lines that describe them to the array `lines`. */
-MUST_USE
 enum err_code import_read_all(const struct import_target *target,
                               json_t *items,
                               json_t *lines,
@@ -68,7 +67,7 @@ enum err_code param_cell_read(const struct space *space,
                               const json_t *cell,
                               enum decimal decimal,
                               double *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* ---- optuna_study.c: recognises Optuna's storages, and reads a study through Optuna.
  *
@@ -106,12 +105,10 @@ char *optuna_resolve_path(const char *directory, const char *path) MUST_USE;
 
 /* Both leave *out unchanged if the source is of another kind. The first recognises URLs
  * and SQLite files, the second journals and the JSON above. */
-MUST_USE
 enum err_code optuna_read_database(const char *path,
                                    struct study_choice choice,
                                    json_t **out,
                                    struct err *err);
-MUST_USE
 enum err_code optuna_read_text(struct str text,
                                struct study_choice choice,
                                json_t **out,
@@ -132,14 +129,12 @@ bool optuna_trial_is_infeasible(const json_t *trial);
  * owned. NULL: there are none. */
 json_t *ray_find_experiments(const char *path) MUST_USE;
 /* Appends the trials as JSON rows for points_file_parse. */
-MUST_USE
 enum err_code ray_read_rows(json_t *experiments,
                             struct study_choice choice,
                             struct strbuf *out,
                             struct err *err);
 /* As a study (optuna_study.c), whose trials also have their latest "metrics", and
  * the "name" and "tags" of their runs. The goal may be missing. */
-MUST_USE
 enum err_code
 ray_read_study(json_t *experiments, const char *name, json_t **out, struct err *err);
 
@@ -165,13 +160,13 @@ enum err_code points_file_read(const char *path,
                                const struct map_str *known,
                                const struct table_options *options,
                                struct points_file *out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* Reads JSON or a table from NUL-terminated UTF-8 text. */
 enum err_code points_file_parse(struct str text,
                                 const struct map_str *known,
                                 const struct table_options *options,
                                 struct points_file *out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 void points_file_fini(struct points_file *file);
 #define AUTO_POINTS_FILE CLEANUP(points_file_fini)
 
@@ -231,6 +226,7 @@ struct point_columns {
     bool metrics;       /* some row has its metrics as an object */
     bool metric_named;  /* may be set: the user named it, so `value` is not a substitute
                          */
+    const json_t *guesses; /* may be set: by name, for what a row lacks */
     size_t
         numbered_len; /* objectives are in values_0, values_1, …, or a list `values` */
     char *other_values; /* the first of Optuna's values_NAME that is no result */
@@ -256,7 +252,7 @@ void point_columns_known(const struct sweep_spec *spec, struct map_str *known);
 enum err_code point_columns_find(const struct sweep_spec *spec,
                                  const struct points_file *file,
                                  struct point_columns *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 void point_columns_fini(struct point_columns *columns);
 #define AUTO_POINT_COLUMNS CLEANUP(point_columns_fini)
 
@@ -265,7 +261,7 @@ void point_columns_fini(struct point_columns *columns);
 enum err_code point_columns_point(const struct point_columns *columns,
                                   const json_t *row,
                                   json_t **params_out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* The value of parameter i that is nearest to the row's; *out is only written for
  * FIT_EXACT and FIT_NEAREST. */
 enum cell_fit point_columns_fit(const struct point_columns *columns,
@@ -274,7 +270,7 @@ enum cell_fit point_columns_fit(const struct point_columns *columns,
                                 double *out);
 /* ERR_INVALID when the table has no columns that can be the sweep's objectives. */
 enum err_code point_columns_check_values(const struct point_columns *columns,
-                                         struct err *err) MUST_USE;
+                                         struct err *err);
 /* Whether some row may have the objective. */
 bool point_columns_have_value(const struct point_columns *columns);
 /* The objective, NaN where the row has none. ERR_INVALID: a text that is no number, or
@@ -282,7 +278,7 @@ bool point_columns_have_value(const struct point_columns *columns);
 enum err_code point_columns_value(const struct point_columns *columns,
                                   const json_t *row,
                                   double *out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* The further results that the sweep file names and the row has, by metric; NULL: none.
  */
 json_t *point_columns_results(const struct point_columns *columns, const json_t *row);
@@ -305,7 +301,7 @@ json_t *point_columns_plain(const struct point_columns *columns, const json_t *c
 /* ERR_INVALID, with the nearest name, when a member is no parameter. */
 enum err_code point_columns_strict(const struct sweep_spec *spec,
                                    const json_t *params,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* ---- points_for.c: loads the rows of a file, or the trials of another sweep, with
  * their columns mapped to a target sweep. */
@@ -319,7 +315,6 @@ struct points_for {
 };
 
 /* The current file of a stored sweep, and its id (owned). */
-MUST_USE
 enum err_code stored_sweep_read(const struct where *where,
                                 const char *sweep,
                                 struct sweep_spec **spec_out,
@@ -328,16 +323,13 @@ enum err_code stored_sweep_read(const struct where *where,
 
 /* Reads a file in two steps, between which its rows and the spec may be changed. As for
  * a sweep, *points must be zeroed before, and released also after an error. */
-MUST_USE
 enum err_code points_for_load(const struct sweep_spec *spec,
                               const char *path,
                               struct study_choice study,
                               const struct table_options *options,
                               struct points_for *points,
                               struct err *err);
-MUST_USE
 enum err_code points_for_find_columns(struct points_for *points, struct err *err);
-MUST_USE
 enum err_code points_for_read_sweep(const struct sweep_spec *spec,
                                     const struct where *where,
                                     const char *sweep,
@@ -349,14 +341,12 @@ void points_for_fini(struct points_for *points);
 /* Looks up the rows' run ids: trials of the sweep `sweep_id` are repeats, and the
  * values of other sweeps' trials are of their objectives. sweep_id is NULL for a sweep
  * that does not exist yet, and then the home need not exist either. */
-MUST_USE
 enum err_code points_for_find_origins(struct points_for *points,
                                       const struct where *where,
                                       const char *sweep_id,
                                       struct err *err);
 
 /* ERR_INVALID when a row of JSON has a key in "params" that is no parameter. */
-MUST_USE
 enum err_code points_for_check_names(const struct points_for *points,
                                      const json_t *row,
                                      struct err *err);
@@ -373,7 +363,6 @@ struct row_result {
 };
 
 /* An error is one of the whole file. */
-MUST_USE
 enum err_code import_row_read(const struct points_for *points,
                               size_t row,
                               json_t *report,
@@ -398,7 +387,6 @@ void import_report_print(const json_t *report, struct strbuf *out);
 /* Appends the notes and the reasons for leaving rows out to an array of strings. */
 void import_report_details(const json_t *report, json_t *lines);
 /* ERR_INVALID with the reasons when nothing was imported. */
-MUST_USE
 enum err_code import_report_check(const json_t *report, struct err *err);
 
 /* ---- table_file.c: turns the bytes of a data file into text: decompresses gzip,
@@ -416,7 +404,7 @@ void table_file_destroy(struct table_file *file);
 enum err_code table_file_feed(struct table_file *file,
                               struct str bytes,
                               struct strbuf *text,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 bool table_file_is_compressed(const struct table_file *file);
 
 #endif

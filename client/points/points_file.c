@@ -54,7 +54,7 @@ static enum err_code read_text(const char *path, struct strbuf *text, struct err
     code = code == ERR_OK ? table_file_feed(decoder, STR_LIT(""), &decoded, err) : code;
     table_file_destroy(decoder);
     if (code != ERR_OK) {
-        err_wrap(err, "%s", path);
+        (void)err_wrap(err, "%s", path);
         return code;
     }
     plain_text_add(strbuf_str(&decoded), text);
@@ -67,8 +67,8 @@ static uint64_t memory_limit(void)
     struct rlimit space = { .rlim_cur = RLIM_INFINITY };
     uint64_t group = uv_get_constrained_memory();
     (void)getrlimit(RLIMIT_AS, &space);
-    return min_u64(min_u64(uv_get_total_memory(), space.rlim_cur),
-                   group > 0 ? group : UINT64_MAX);
+    return MIN_OF(MIN_OF(uv_get_total_memory(), space.rlim_cur),
+                  group > 0 ? group : UINT64_MAX);
 }
 
 static enum err_code check_memory(struct str text, bool is_json, struct err *err)
@@ -186,7 +186,7 @@ enum err_code points_file_read(const char *path,
                                  options, out, err);
     }
     if (code != ERR_OK) {
-        err_wrap(err, "%s", shown);
+        (void)err_wrap(err, "%s", shown);
     }
     return code;
 }

@@ -51,7 +51,7 @@ static void find_repeats(struct points_for *points)
 {
     const json_t *rows = points->file.table.rows;
     size_t len = points->file.table.lines.len;
-    struct map_str newest = { 0 };
+    struct map_str newest = {};
     points->repeats = mem_alloc_array(len, sizeof *points->repeats);
     for (size_t i = 0; i < len; i++) {
         AUTO_FREE char *run = run_of(points, i);
@@ -126,7 +126,7 @@ enum err_code stored_sweep_read(const struct where *where,
         return code;
     }
     if (json_object_get(shown, "revision") == NULL) {
-        err_set(err, ERR_INVALID, "'%s' is not a sweep", sweep);
+        (void)err_set(err, ERR_INVALID, "'%s' is not a sweep", sweep);
         return ERR_INVALID;
     }
     AUTO_JSON json_t *revisions = NULL;
@@ -160,7 +160,7 @@ enum err_code points_for_load(const struct sweep_spec *spec,
                               struct points_for *points,
                               struct err *err)
 {
-    struct map_str known = { 0 };
+    struct map_str known = {};
     points->spec = spec;
     points->path = path;
     point_columns_known(spec, &known);
@@ -180,14 +180,15 @@ enum err_code points_for_find_columns(struct points_for *points, struct err *err
     return ERR_OK;
 }
 
-/* Rejects unknown parameters in JSON points. MLflow runs may have extra ones. */
+/* Rejects unknown parameters in JSON points. MLflow runs and the trials of a sweep may
+ * have extra ones. */
 enum err_code points_for_check_names(const struct points_for *points,
                                      const json_t *row,
                                      struct err *err)
 {
     const json_t *params = json_object_get(row, "params");
-    bool strict = points->file.is_json && json_is_object(params)
-                  && json_object_get(row, "metrics") == NULL;
+    bool strict = points->file.is_json && !points->file.is_sweep
+                  && json_is_object(params) && json_object_get(row, "metrics") == NULL;
     return strict ? point_columns_strict(points->spec, params, err) : ERR_OK;
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/json_reader.h"
 #include "base/loose_json.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
 #include "core/metric_name.h"
@@ -458,7 +459,7 @@ static enum err_code read_trials(const struct experiment *self,
         json_copy_member(snapshot_of(self, sorted[i]), "position", sorted[i],
                          "position");
         json_int_t step = json_int(sorted[i], "step");
-        longest = step > longest ? step : longest;
+        longest = MAX_OF(step, longest);
     }
     qsort(sorted, len, sizeof *sorted, compare_trials);
     for (size_t i = 0; i < len; i++) {

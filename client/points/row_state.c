@@ -420,7 +420,7 @@ void row_states_find(const json_t *rows,
                      const void *ctx,
                      struct row_states *out)
 {
-    struct row_states states = { .columns = { 0 } };
+    struct row_states states = { .columns = {} };
     struct finder finder = { .states = &states };
     for (size_t i = 0; i < json_array_size(rows); i++) {
         count_row(&finder, json_array_get(rows, i));

@@ -1,30 +1,39 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* connection.c – loads libpq with dlopen, connects, and streams rows in both
- * directions. */
+/* connection.c – connects with libpq, and streams rows in both directions. */
 #include "client/postgres/internal.h"
 
-#include <dlfcn.h>
 #include <libpq-fe.h>
 #include <stdlib.h>
 
-#define LIBRARY          "libpq.so.5"
+#include "base/minmax.h"
+#include "base/sys/lazy.h"
+
 #define COPY_CHUNK_BYTES 16384
 
 /* clang-format off */
-#define FUNCTIONS(X) \
-    X(PQconninfoParse) X(PQconninfoFree) X(PQconnectdbParams) X(PQstatus) X(PQfinish) \
-    X(PQerrorMessage) X(PQsetNoticeProcessor) X(PQexec) X(PQsendQueryParams) \
-    X(PQsetSingleRowMode) X(PQgetResult) X(PQresultStatus) X(PQclear) X(PQgetvalue) \
-    X(PQgetisnull) X(PQputCopyData) X(PQputCopyEnd)
+#define PQclear LAZY(PQ, PQclear)
+#define PQconnectdbParams LAZY(PQ, PQconnectdbParams)
+#define PQconninfoFree LAZY(PQ, PQconninfoFree)
+#define PQconninfoParse LAZY(PQ, PQconninfoParse)
+#define PQerrorMessage LAZY(PQ, PQerrorMessage)
+#define PQexec LAZY(PQ, PQexec)
+#define PQfinish LAZY(PQ, PQfinish)
+#define PQgetResult LAZY(PQ, PQgetResult)
+#define PQgetisnull LAZY(PQ, PQgetisnull)
+#define PQgetvalue LAZY(PQ, PQgetvalue)
+#define PQputCopyData LAZY(PQ, PQputCopyData)
+#define PQputCopyEnd LAZY(PQ, PQputCopyEnd)
+#define PQresultStatus LAZY(PQ, PQresultStatus)
+#define PQsendQueryParams LAZY(PQ, PQsendQueryParams)
+#define PQsetNoticeProcessor LAZY(PQ, PQsetNoticeProcessor)
+#define PQsetSingleRowMode LAZY(PQ, PQsetSingleRowMode)
+#define PQstatus LAZY(PQ, PQstatus)
 /* clang-format on */
 
 struct pg {
     PGconn *raw;
     PGresult *result;
     struct err failure;
-#define X(name) typeof(name) *(name);
-    FUNCTIONS(X)
-#undef X
 };
 
 bool pg_ok(const struct pg *pg)
@@ -35,7 +44,7 @@ bool pg_ok(const struct pg *pg)
 void pg_fail(struct pg *pg, enum err_code code, const char *message)
 {
     if (pg_ok(pg)) {
-        err_set(&pg->failure, code, "%s", message);
+        (void)err_set(&pg->failure, code, "%s", message);
     }
 }
 
@@ -43,19 +52,10 @@ void pg_fail(struct pg *pg, enum err_code code, const char *message)
 static void check(struct pg *pg, bool succeeded)
 {
     if (!succeeded && pg_ok(pg)) {
-        const char *message = pg->PQerrorMessage(pg->raw);
-        err_set(&pg->failure, ERR_IO, "PostgreSQL: %.*s", (int)strcspn(message, "\n"),
-                message);
+        const char *message = PQerrorMessage(pg->raw);
+        (void)err_set(&pg->failure, ERR_IO, "PostgreSQL: %.*s",
+                      (int)strcspn(message, "\n"), message);
     }
-}
-
-static void load_function(struct pg *pg, void *library, const char *name, void *out)
-{
-    void *function = library != NULL ? dlsym(library, name) : NULL;
-    if (function == NULL) {
-        pg_fail(pg, ERR_INVALID, LIBRARY " is missing: apt-get install libpq5");
-    }
-    memcpy(out, &function, sizeof function);
 }
 
 static void ignore_notice(void *ctx, const char *message)
@@ -68,14 +68,14 @@ static void connect_to(struct pg *pg, const char *given, bool writes)
 {
     AUTO_FREE char *url = pg_libpq_url(given);
     /* Parsed separately, because libpq's syntax errors quote the URL. */
-    PQconninfoOption *parsed = url == NULL ? NULL : pg->PQconninfoParse(url, NULL);
+    PQconninfoOption *parsed = url == NULL ? NULL : PQconninfoParse(url, NULL);
     if (parsed == NULL) {
         pg_fail(pg, ERR_USAGE,
                 "invalid PostgreSQL URL: check its parameters, and percent-encode "
                 "special characters in the password ('@' is %40)");
         return;
     }
-    pg->PQconninfoFree(parsed);
+    PQconninfoFree(parsed);
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment */
     const char *timeout = text_or(getenv("PGCONNECT_TIMEOUT"), "10");
     /* The URL overrides the settings before it. */
@@ -87,20 +87,16 @@ static void connect_to(struct pg *pg, const char *given, bool writes)
         timeout, "60000", "30", "winnow", writes ? "read-write" : NULL,
         url,     "UTF8",  NULL
     };
-    pg->raw = pg->PQconnectdbParams(keys, values, 1);
-    check(pg, pg->PQstatus(pg->raw) == CONNECTION_OK);
-    pg->PQsetNoticeProcessor(pg->raw, ignore_notice, NULL);
+    pg->raw = PQconnectdbParams(keys, values, 1);
+    check(pg, PQstatus(pg->raw) == CONNECTION_OK);
+    PQsetNoticeProcessor(pg->raw, ignore_notice, NULL);
 }
 
 struct pg *pg_open(const char *url, bool writes)
 {
     ASSERT(postgres_is_url(url));
     struct pg *pg = mem_alloc(sizeof *pg);
-    void *library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
-#define X(name) load_function(pg, library, #name, &pg->name);
-    FUNCTIONS(X)
-#undef X
-    if (pg_ok(pg)) {
+    if (lazy_load(LAZY_PQ, &pg->failure) == ERR_OK) {
         connect_to(pg, url, writes);
     }
     return pg;
@@ -111,8 +107,8 @@ enum err_code pg_close(struct pg *pg, struct err *err)
     enum err_code code =
         pg_ok(pg) ? ERR_OK : err_set(err, pg->failure.code, "%s", pg->failure.msg);
     if (pg->raw != NULL) {
-        pg->PQclear(pg->result);
-        pg->PQfinish(pg->raw);
+        PQclear(pg->result);
+        PQfinish(pg->raw);
     }
     mem_free(pg);
     return code;
@@ -128,32 +124,32 @@ void pg_run(struct pg *pg, const char *fmt, ...)
     va_start(args, fmt);
     strbuf_addv(&sql, fmt, args);
     va_end(args);
-    PGresult *result = pg->PQexec(pg->raw, strbuf_cstr(&sql));
-    ExecStatusType status = pg->PQresultStatus(result);
+    PGresult *result = PQexec(pg->raw, strbuf_cstr(&sql));
+    ExecStatusType status = PQresultStatus(result);
     check(pg, status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK
                   || status == PGRES_COPY_IN);
-    pg->PQclear(result);
+    PQclear(result);
 }
 
 void pg_query(struct pg *pg, const char *sql, const char *value)
 {
     if (pg_ok(pg)) {
-        check(pg, pg->PQsendQueryParams(pg->raw, sql, value != NULL ? 1 : 0, NULL,
-                                        &value, NULL, NULL, 0)
+        check(pg, PQsendQueryParams(pg->raw, sql, value != NULL ? 1 : 0, NULL, &value,
+                                    NULL, NULL, 0)
                           == 1
-                      && pg->PQsetSingleRowMode(pg->raw) == 1);
+                      && PQsetSingleRowMode(pg->raw) == 1);
     }
 }
 
 bool pg_next(struct pg *pg)
 {
     while (pg_ok(pg)) {
-        pg->PQclear(pg->result);
-        pg->result = pg->PQgetResult(pg->raw);
+        PQclear(pg->result);
+        pg->result = PQgetResult(pg->raw);
         if (pg->result == NULL) {
             break;
         }
-        ExecStatusType status = pg->PQresultStatus(pg->result);
+        ExecStatusType status = PQresultStatus(pg->result);
         if (status == PGRES_SINGLE_TUPLE) {
             return true;
         }
@@ -164,9 +160,8 @@ bool pg_next(struct pg *pg)
 
 const char *pg_text(struct pg *pg, int column)
 {
-    return pg->PQgetisnull(pg->result, 0, column) != 0
-               ? NULL
-               : pg->PQgetvalue(pg->result, 0, column);
+    return PQgetisnull(pg->result, 0, column) != 0 ? NULL
+                                                   : PQgetvalue(pg->result, 0, column);
 }
 
 int64_t pg_i64(struct pg *pg, int column)
@@ -196,18 +191,18 @@ void pg_copy(struct pg *pg, const char *table, FILE *from, size_t bytes)
     pg_run(pg, "COPY " SCHEMA ".%s FROM STDIN", table);
     while (bytes > 0 && pg_ok(pg)) {
         char chunk[COPY_CHUNK_BYTES];
-        size_t len = bytes < sizeof chunk ? bytes : sizeof chunk;
+        size_t len = MIN_OF(bytes, sizeof chunk);
         if (fread(chunk, 1, len, from) != len) {
             pg_fail(pg, ERR_IO, "cannot read the export's temporary file");
             return;
         }
-        check(pg, pg->PQputCopyData(pg->raw, chunk, (int)len) == 1);
+        check(pg, PQputCopyData(pg->raw, chunk, (int)len) == 1);
         bytes -= len;
     }
     if (pg_ok(pg)) {
-        check(pg, pg->PQputCopyEnd(pg->raw, NULL) == 1 && !pg_next(pg));
+        check(pg, PQputCopyEnd(pg->raw, NULL) == 1 && !pg_next(pg));
     }
     if (!pg_ok(pg)) {
-        err_wrap(&pg->failure, "cannot write " SCHEMA ".%s", table);
+        (void)err_wrap(&pg->failure, "cannot write " SCHEMA ".%s", table);
     }
 }

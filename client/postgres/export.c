@@ -108,7 +108,7 @@ static void send_changes(struct pg *pg, const struct pg_changes *changes)
 /* The store is read under the lock, so an older snapshot never replaces a newer one. */
 static enum err_code run_pass(struct exporter *self, struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     struct pg_changes changes;
     pg_changes_init(&changes);
     struct pg *pg = pg_open(self->config->url, true);
@@ -138,8 +138,7 @@ static enum err_code run_pass(struct exporter *self, struct err *err)
 static enum err_code export_if_changed(struct exporter *self, struct err *err)
 {
     int64_t version = NO_VERSION;
-    enum err_code code =
-        db_number(scan_db(self->reader), "PRAGMA data_version", &version, err);
+    enum err_code code = store_reader_data_version(self->reader, &version, err);
     if (code == ERR_OK && version != self->exported_version) {
         code = run_pass(self, err);
     }

@@ -136,7 +136,7 @@ enum err_code postgres_import(const char *url,
     if (code != ERR_OK) {
         return code;
     }
-    VEC(struct source_column) columns = { 0 };
+    VEC(struct source_column) columns = {};
     struct pg *pg = pg_open(url, false);
     pg_run(pg, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL "
                "extra_float_digits = 3");

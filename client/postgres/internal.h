@@ -21,7 +21,7 @@ struct pg;
 /* Never NULL. `writes` selects the primary among several hosts. */
 struct pg *pg_open(const char *url, bool writes) MUST_USE;
 /* Returns the first failure. An open transaction is rolled back. */
-enum err_code pg_close(struct pg *pg, struct err *err) MUST_USE;
+enum err_code pg_close(struct pg *pg, struct err *err);
 bool pg_ok(const struct pg *pg);
 void pg_fail(struct pg *pg, enum err_code code, const char *message);
 /* Runs statements, which must not contain users' text. */
@@ -126,6 +126,6 @@ enum err_code pg_changes_collect(struct pg_changes *changes,
                                  struct db *db,
                                  const char *experiments,
                                  bool points,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

@@ -26,7 +26,7 @@ struct postgres_export_config {
 
 /* With `every_ms`, returns only if the first pass fails or the schema is refused. */
 enum err_code postgres_export(const struct postgres_export_config *config,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 enum postgres_column_use {
     POSTGRES_SKIP_TABLE, /* for all columns of a table that is not read */
@@ -42,6 +42,6 @@ typedef enum postgres_column_use postgres_column_fn(const char *table,
 enum err_code postgres_import(const char *url,
                               postgres_column_fn *use,
                               struct db *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "agent/prepare/code_use.h"
 #include "agent/prepare/env_recipe.h"
+#include "base/ascii.h"
 #include "base/sys/fsx.h"
 #include "client/project/inputs.h"
 #include "coordinator/pool_program.h"
@@ -185,6 +186,34 @@ add_used_code(struct map_str *used, const char *root, const struct sweep_spec *s
     vec_destroy_all(&paths, mem_free);
 }
 
+/* Not `self.config`, which is a field, or `~/.config`, which is not the project's. */
+static bool names_hidden_dir(const char *text, const char *name)
+{
+    for (const char *at = strstr(text, name); at != nullptr;
+         at = strstr(at + 1, name)) {
+        if ((at == text || strchr(" \t\n'\"=:,[(<>/", at[-1]) != nullptr)
+            && !str_ends(str_from_n(text, (size_t)(at - text)), STR_LIT("~/"))
+            && !ascii_is_letter(at[strlen(name)])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool project_names(const char *root, const char *sweep_text, const char *name)
+{
+    code_paths paths = code_files_find(root);
+    bool found = names_hidden_dir(sweep_text, name);
+    for (size_t i = 0; i < paths.len && !found; i++) {
+        AUTO_FREE char *path = fsx_path_join(root, paths.ptr[i]);
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+        found = fsx_read_file(path, &text, nullptr) == ERR_OK
+                && names_hidden_dir(strbuf_cstr(&text), name);
+    }
+    vec_destroy_all(&paths, mem_free);
+    return found;
+}
+
 struct package_filter code_filter(const struct spec_file *file,
                                   const struct sweep_spec *spec)
 {
@@ -196,9 +225,15 @@ struct package_filter code_filter(const struct spec_file *file,
         without = list_left_out(file, spec, root);
     }
     struct env_texts unshared = list_unshared(spec);
-    struct map_str code = { 0 };
+    struct map_str code = {};
     add_with_parents(&code, text_or(spec->project.workdir, ""));
     enum package_sharing sharing = sharing_of(file, spec);
+    for (size_t i = 0; sharing != SHARE_NOTHING && i < spec->project.shared_len; i++) {
+        const char *given = spec->project.shared[i];
+        AUTO_FREE char *path =
+            mem_strndup(given, strlen(given) - (text_base_name(given)[0] == '\0'));
+        env_texts_add(&without, path);
+    }
     if (spec->command != NULL && (spec->project.freeze || sharing == SHARE_NOTHING)) {
         AUTO_FREE char *program = project_path_from_top(spec->project.workdir,
                                                         command_word(spec->command, 0));
@@ -207,20 +242,24 @@ struct package_filter code_filter(const struct spec_file *file,
     if (spec->project.freeze && spec->command != NULL) {
         add_used_code(&code, file->project.root, spec);
     }
-    return (struct package_filter){ .sharing = sharing,
-                                    .versions_private = file->left_out_len > 0,
-                                    .is_sent = sharing == SHARE_NOTHING
-                                               && !file->is_model
-                                               && file->project.scratch == NULL,
-                                    .is_frozen = spec->project.freeze,
-                                    .code = code,
-                                    .workdir = spec->project.workdir,
-                                    .unshared = unshared.items,
-                                    .unshared_len = unshared.len,
-                                    .only = only.items,
-                                    .only_len = only.len,
-                                    .without = without.items,
-                                    .without_len = without.len };
+    bool is_step = file->left_out_len > 0;
+    return (struct package_filter){
+        .sharing = sharing,
+        .versions_private = is_step,
+        .needs_dir = sharing == SHARE_NOTHING && !is_step ? project_names : nullptr,
+        .sweep_text = spec->text,
+        .is_sent = sharing == SHARE_NOTHING && !file->is_model
+                   && file->project.scratch == NULL,
+        .is_frozen = spec->project.freeze,
+        .code = code,
+        .workdir = spec->project.workdir,
+        .unshared = unshared.items,
+        .unshared_len = unshared.len,
+        .only = only.items,
+        .only_len = only.len,
+        .without = without.items,
+        .without_len = without.len
+    };
 }
 
 void code_filter_fini(struct package_filter *filter)

@@ -15,7 +15,7 @@ static bool read_packaged(const char *home,
 {
     CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
     struct blob_hash hash;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (home == NULL || !blob_hash_parse(str_from(package), &hash)) {
         return false;
     }
@@ -39,7 +39,7 @@ static const struct strbuf *find_base(struct config_bases *bases,
     if (known != NULL) {
         return known;
     }
-    AUTO_STRBUF struct strbuf current = { 0 };
+    AUTO_STRBUF struct strbuf current = {};
     AUTO_STRBUF struct strbuf packaged = STRBUF_INIT(YAML_BYTES_MAX);
     struct blob_hash hash;
     bool is_current =

@@ -26,12 +26,12 @@ struct sweep_spec *edited_file_parse(const struct spec_file *file, const char *t
 }
 
 /* Appends the keys in which a file of the sweep's name differs. Its inputs have no
- * hashes yet, and are checked elsewhere. */
+ * hashes yet, and are checked elsewhere. winnow may have frozen the sweep by itself. */
 static bool differs(const char *path, const json_t *sweep, struct strbuf *keys)
 {
-    static const char *const unpinned[] = { "inputs" };
+    static const char *const unpinned[] = { "inputs", "project.freeze" };
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     if (spec_file_read_for(path, json_text(sweep, "directory"), &file, &err)
         != ERR_OK) {
         return false;
@@ -40,6 +40,9 @@ static bool differs(const char *path, const json_t *sweep, struct strbuf *keys)
     AUTO_SWEEP_SPEC struct sweep_spec *on_disk = edited_file_parse(&file, file.text);
     AUTO_SWEEP_SPEC struct sweep_spec *stored =
         edited_file_parse(&file, json_text(sweep, "text"));
+    if (on_disk != NULL && stored != NULL && !on_disk->run.names_gpus) {
+        on_disk->run.resources.gpus = stored->run.resources.gpus; /* as inferred */
+    }
     return on_disk != NULL && stored != NULL && strcmp(on_disk->name, stored->name) == 0
            && !sweep_spec_differs_only_in(stored, on_disk, unpinned,
                                           ARRAY_LEN(unpinned))
@@ -52,7 +55,7 @@ char *edited_file_warning(const struct where *where, const json_t *sweep)
     AUTO_JSON json_t *revisions = NULL;
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_FREE char *pattern = mem_printf("%s/*.y*ml", json_text(sweep, "directory"));
-    glob_t found = { 0 };
+    glob_t found = {};
     if (where_ask(where, "revisions", "sweep", json_text(sweep, "id"), &revisions, NULL)
             != ERR_OK
         /* NOLINTNEXTLINE(concurrency-mt-unsafe): the pattern has no ~ */

@@ -105,7 +105,7 @@ static bool is_of_another(const char *top, uid_t *owner_out)
 static char *find_problem(const char *folder)
 {
     static const char *const repository[] = { "rev-parse", "--git-dir", NULL };
-    struct err err = { 0 };
+    struct err err = {};
     uid_t owner = 0;
     AUTO_FREE char *top = git_find_top(folder);
     AUTO_FREE char *found = top != NULL ? ask(folder, repository, &err) : NULL;

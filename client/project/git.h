@@ -36,6 +36,6 @@ enum err_code git_fetch(const char *url,
                         const char *directory,
                         const char *into,
                         struct git_state *state_out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 #endif

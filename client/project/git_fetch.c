@@ -94,7 +94,7 @@ static void explain_git_error(struct err *err)
                    "use a git credential helper";
         }
     }
-    err_set(err, code, "%s%s", strbuf_cstr(&text), more);
+    (void)err_set(err, code, "%s%s", strbuf_cstr(&text), more);
 }
 
 /* Runs git in the repository; allowed: "GIT_ALLOW_PROTOCOL=…". */
@@ -123,7 +123,7 @@ static enum err_code run(const char *into,
     struct command command = { .argv = argv,
                                .environment = environment,
                                .timeout_ms = FETCH_MS };
-    struct err why = { 0 };
+    struct err why = {};
     enum err_code code = command_run(&command, out, &why);
     if (code != ERR_OK && err != NULL) {
         explain_git_error(&why);
@@ -272,7 +272,7 @@ static void add_modules(struct copies *copies, const struct copy *copy)
 /* Fetches submodules recursively, each with the protocols that its parent may use. */
 static enum err_code fetch_modules(const char *into, bool local, struct err *err)
 {
-    struct copies copies = { 0 };
+    struct copies copies = {};
     enum err_code code = ERR_OK;
     vec_push(&copies.all,
              ((struct copy){ .folder = mem_strdup(into), .local = local }));

@@ -49,7 +49,8 @@ static enum err_code hash_input(const struct input_spec *input,
     enum err_code code = data_hash(path, &options, out, err);
     if (code == ERR_TOOBIG && options.package) {
         const struct err why = *err;
-        err_set(err, code, "%s; add 'package: false' to use it in place", why.msg);
+        (void)err_set(err, code, "%s; add 'package: false' to use it in place",
+                      why.msg);
     }
     return code == ERR_OK ? code : err_wrap(err, "input '%s'", input->name);
 }
@@ -118,7 +119,7 @@ enum err_code inputs_check(const char *text,
 static json_t *show_sweep(const struct where *where, const char *ref)
 {
     json_t *shown = NULL;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     return where_ask(where, "show", "ref", ref, &shown, &ignored) == ERR_OK ? shown
                                                                             : NULL;
 }
@@ -292,7 +293,7 @@ static void report_new_versions(const struct sweep_spec *spec,
 {
     AUTO_JSON json_t *last = show_sweep(where, spec->name);
     AUTO_INPUTS struct input_list was = { .len = 0 };
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (strcmp(json_text(last, "state"), "finished") != 0
         || input_list_of_text(json_text(last, "text"), &was, &ignored) != ERR_OK) {
         return;
@@ -364,7 +365,7 @@ static bool home_has(const struct where *where,
 {
     AUTO_JSON json_t *args = json_object_with("hash", blob->hex);
     AUTO_JSON json_t *response = NULL;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (where->connect == NULL) {
         blob_touch(blob_dir, blob);
         return blob_size(blob_dir, blob, NULL, NULL) == ERR_OK;

@@ -21,44 +21,43 @@ char *inputs_cache_dir(void) MUST_USE;
 enum err_code input_pin(struct input_spec *input,
                         const char *directory,
                         const struct where *where,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 /* Pins all inputs in the text of a sweep file. *text is owned, and may be replaced. */
 enum err_code inputs_pin_text(char **text,
                               const char *directory,
                               const struct where *where,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* The same for file->text; replaces *spec by the parse of the new text. */
 enum err_code inputs_pin(struct spec_file *file,
                          struct sweep_spec **spec,
                          const struct where *where,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* Packs and sends a pinned input, unless the home has it or it has `package: false`. */
 enum err_code input_send(const struct input_spec *input,
                          const char *directory,
                          const struct where *where,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* The same for all inputs of a sweep. */
 enum err_code inputs_send(const struct where *where,
                           const struct spec_file *file,
                           const struct sweep_spec *spec,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Compares the inputs of a stored sweep text with their paths. A change is a note if
  * the recorded version was stored, and ERR_STATE with `package: false`. */
 enum err_code inputs_check(const char *text,
                            const char *directory,
                            const struct where *where,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* The same for a sweep that is about to run more trials. */
-enum err_code inputs_check_resume(const struct where *where,
-                                  const char *sweep,
-                                  struct err *err) MUST_USE;
+enum err_code
+inputs_check_resume(const struct where *where, const char *sweep, struct err *err);
 /* Pins the inputs of a stored sweep text to the data as it is now, and reports those
  * that change. Outputs of other steps stay as they are. */
 enum err_code inputs_renew(char **text,
                            const char *directory,
                            const struct where *where,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 #endif

@@ -4,6 +4,7 @@
 #include "client/project/matrix_file.h"
 
 #include "agent/prepare/prepare.h"
+#include "client/project/sources.h"
 #include "client/project/spec_load.h"
 #include "core/config/config.h"
 #include "core/spec/spec_locate.h"
@@ -37,7 +38,7 @@ static void PRINTF_LIKE(1, 2) warn_once(const char *fmt, ...)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
     struct yaml_node place = { .line = 0 };
-    struct err located = { 0 };
+    struct err located = {};
     va_list args;
     va_start(args, fmt);
     strbuf_addv(&text, fmt, args);
@@ -45,7 +46,7 @@ static void PRINTF_LIKE(1, 2) warn_once(const char *fmt, ...)
     const char *message = strbuf_cstr(&text);
     spec_take_position(message, running->file->source, &place);
     if (place.line > 0) {
-        err_set(&located, ERR_INVALID, "%s", message);
+        (void)err_set(&located, ERR_INVALID, "%s", message);
         locate_message(running, "", &located);
         message = located.msg;
     }
@@ -79,8 +80,8 @@ static enum err_code validate_cell(struct validation *v, struct err *err)
     bool warns =
         v->warn != NULL && map_u64_set(&v->variants, v->cell->variant, v) == NULL;
     if (spec_file_parse(&view, warns ? warn_once : NULL, &spec, err) != ERR_OK
-        || (warns
-            && spec_file_warn(&view, spec, v->strict, warn_once, err) != ERR_OK)) {
+        || (warns && spec_file_warn(&view, spec, v->strict, warn_once, err) != ERR_OK)
+        || (warns && v->strict && spec_file_check_params(&view, spec, err) != ERR_OK)) {
         AUTO_FREE char *prefix = mem_printf("cell '%.60s': ", v->cell->name);
         locate_message(v, prefix, err);
         return err->code;
@@ -91,6 +92,7 @@ static enum err_code validate_cell(struct validation *v, struct err *err)
     for (size_t i = 0; warns && i < json_array_size(v->matrix->keys); i++) {
         const char *key = json_string_value(json_array_get(v->matrix->keys, i));
         if (spec_file_passes_param(&view, spec, key)
+            || space_is_operand(spec->space, (size_t)space_find(spec->space, key))
             || spec_uses(spec, PLACEHOLDER_ARGS_JSON_FILE)) {
             json_object_del(v->matrix->must_pass, key);
         }
@@ -102,10 +104,10 @@ static enum err_code validate_cell(struct validation *v, struct err *err)
 static void read_config_names(const struct spec_file *file, struct strbuf *names)
 {
     AUTO_YAML struct yaml_node *root = NULL;
-    AUTO_STRBUF struct strbuf bytes = { 0 };
-    AUTO_CONFIG_FILE struct config_file config = { 0 };
+    AUTO_STRBUF struct strbuf bytes = {};
+    AUTO_CONFIG_FILE struct config_file config = {};
     struct blob_hash hash;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (file->project.folder == NULL
         || yaml_parse(file->text, file->text_len, "", &root, NULL) != ERR_OK
         || yaml_get(root, "matrix") == NULL) {
@@ -124,25 +126,18 @@ static void read_config_names(const struct spec_file *file, struct strbuf *names
     }
 }
 
-enum err_code matrix_file_check(const struct spec_file *file,
-                                bool strict,
-                                warn_fn *warn,
-                                struct sweep_matrix *out,
-                                struct err *err)
+static enum err_code validate_cells(const struct spec_file *file,
+                                    bool strict,
+                                    warn_fn *warn,
+                                    struct sweep_matrix *out,
+                                    struct err *err)
 {
-    AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
-    read_config_names(file, &names);
-    const struct matrix_input input = { .text = file->text,
-                                        .source = file->source,
-                                        .mlproject = str_from(file->mlproject),
-                                        .config_names = strbuf_str(&names) };
     struct validation v = {
         .file = file, .matrix = out, .strict = strict, .warn = warn
     };
-    enum err_code code = matrix_expand(&input, out, err);
+    enum err_code code = ERR_OK;
     running = &v;
     for (size_t i = 0; i < out->len && code == ERR_OK; i++) {
-        record_config_hash(file, out, &out->cells[i]);
         v.cell = &out->cells[i];
         code = validate_cell(&v, err);
     }
@@ -157,6 +152,72 @@ enum err_code matrix_file_check(const struct spec_file *file,
              file->source, unused, unused);
     }
     return code;
+}
+
+enum err_code matrix_file_check(const struct spec_file *file,
+                                bool strict,
+                                warn_fn *warn,
+                                struct sweep_matrix *out,
+                                struct err *err)
+{
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
+    read_config_names(file, &names);
+    const struct matrix_input input = { .text = file->text,
+                                        .source = file->source,
+                                        .mlproject = str_from(file->mlproject),
+                                        .config_names = strbuf_str(&names) };
+    enum err_code code = matrix_expand(&input, out, err);
+    for (size_t i = 0; i < out->len && code == ERR_OK; i++) {
+        record_config_hash(file, out, &out->cells[i]);
+    }
+    return code != ERR_OK || yaml_get(out->root, "continue") != nullptr
+               ? code
+               : validate_cells(file, strict, warn, out, err);
+}
+
+static enum err_code pin_cell(const struct spec_file *file,
+                              const struct where *where,
+                              bool is_new,
+                              struct matrix_cell *cell,
+                              struct err *err)
+{
+    struct spec_file view = *file;
+    view.text = cell->text;
+    enum err_code code = sources_pin_cell(&view, cell->values, where, is_new, err);
+    cell->text = view.text;
+    if (code == ERR_OK) {
+        code =
+            yaml_parse(view.text, strlen(view.text), cell->name, &cell->own_tree, err);
+        cell->tree = cell->own_tree;
+    }
+    return code;
+}
+
+enum err_code matrix_file_pin(const struct spec_file *file,
+                              const struct where *where,
+                              bool is_new,
+                              struct sweep_matrix *matrix,
+                              struct err *err)
+{
+    if (yaml_get(matrix->root, "continue") == nullptr) {
+        return ERR_OK;
+    }
+    struct err why = {};
+    for (size_t i = matrix->len; i-- > 0;) {
+        struct matrix_cell *cell = &matrix->cells[i];
+        enum err_code code =
+            pin_cell(file, where, is_new && cell->is_selected, cell, &why);
+        if (code == ERR_OK) {
+            continue;
+        }
+        matrix->selected -= cell->is_selected;
+        if (code != ERR_NOTFOUND || matrix->selected == 0) {
+            return err_set(err, code, "%s", why.msg);
+        }
+        matrix_cell_fini(cell);
+        memmove(cell, cell + 1, (--matrix->len - i) * sizeof *cell);
+    }
+    return validate_cells(file, false, where->warn, matrix, err);
 }
 
 enum err_code matrix_file_read(const struct spec_file *file,

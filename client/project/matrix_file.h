@@ -12,13 +12,21 @@
 enum err_code matrix_file_read(const struct spec_file *file,
                                warn_fn *warn,
                                struct sweep_matrix *out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* The same, with `strict` as in spec_file_warn. */
 enum err_code matrix_file_check(const struct spec_file *file,
                                 bool strict,
                                 warn_fn *warn,
                                 struct sweep_matrix *out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
+
+/* The cells of a file with `continue` are incomplete until this has pinned them, as
+ * sources_pin does, and validated them. Leaves out cells that have no source. */
+enum err_code matrix_file_pin(const struct spec_file *file,
+                              const struct where *where,
+                              bool is_new,
+                              struct sweep_matrix *matrix,
+                              struct err *err);
 
 /* The cell with this text. *out uses the project directory of `file`,
  * so it must not outlive it. Call spec_file_fini also after an error. */
@@ -26,10 +34,10 @@ enum err_code matrix_file_cell(const struct spec_file *file,
                                const char *text,
                                struct spec_file *out,
                                struct sweep_spec **spec_out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* Turns a file with a matrix into its first selected cell, and warns of that. */
 enum err_code
-matrix_file_use_first(struct spec_file *file, warn_fn *warn, struct err *err) MUST_USE;
+matrix_file_use_first(struct spec_file *file, warn_fn *warn, struct err *err);
 
 #endif

@@ -32,12 +32,11 @@ struct code_version {
 enum err_code code_version_read(const struct spec_file *file,
                                 const struct sweep_spec *spec,
                                 struct code_version *out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 void code_version_fini(struct code_version *version);
 
 /* ERR_AGAIN unless the files in the tar have `hash` as their code_version.hash. */
-enum err_code
-code_check_package(const char *tar, const char *hash, struct err *err) MUST_USE;
+enum err_code code_check_package(const char *tar, const char *hash, struct err *err);
 
 /* ---- project_changes.c: what has changed in the directory of a stored sweep. Trials
  * that run there would mix the results of two programs. */
@@ -50,6 +49,10 @@ code_check_package(const char *tar, const char *hash, struct err *err) MUST_USE;
  * `config` is not among them, since trials get its recorded version. */
 char *
 project_changed_files(const char *home, const char *sweep, int64_t since_ms) MUST_USE;
+
+/* Lists, in the same way, the changed code and data that would make further results
+ * incomparable with the sweep's. NULL also if it has none, or has continued since. */
+char *project_changed_since_results(const char *home, const char *sweep) MUST_USE;
 
 /* When the last of the files that differ from the last revision changed; 0: none. */
 int64_t project_change_time(const char *home, const char *sweep);
@@ -65,7 +68,7 @@ enum err_code project_select_texts(const struct where *where,
                                    const char *sweep,
                                    bool current,
                                    bool *has_texts_out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* Whether the sweep's packages hold the whole directory, with the code of that time. */
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms);
@@ -101,7 +104,7 @@ void project_warn_of_checkpoint(const char *home, const char *sweep, warn_fn *wa
 enum err_code project_check_config(const char *home,
                                    const char *sweep,
                                    int64_t since_ms,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* ---- edited_file.c: compares a stored sweep with its file on disk. */
 
@@ -123,12 +126,12 @@ enum err_code project_view(const struct where *where,
                            const char *sweep,
                            const char *other,
                            json_t *rows,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* Makes a writable copy in `dir`. */
 enum err_code project_copy(const struct where *where,
                            const char *sweep,
                            const char *dir,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 #endif

@@ -17,6 +17,7 @@
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
 #include "client/connection/sweep_list.h"
+#include "client/project/changed_data.h"
 #include "client/project/spec_load.h"
 #include "core/spec/next_command.h"
 #include "core/spec/project_path.h"
@@ -30,11 +31,13 @@ struct stored {
     struct code_use use; /* found when it is first needed */
     json_t *changed;     /* its keys are paths */
     int64_t change_ms;   /* of the one that changed last */
-    bool is_matrix;      /* its oldest cell stands for it */
-    bool only_command;   /* compare only the scripts that the command names */
-    bool only_restored;  /* only the texts that reruns of an Optuna script get back */
-    char *optuna_dir;    /* has its OPTUNA_INPUT_LIST; NULL: none does */
-    bool lacks_files;    /* a compared revision's package omits files, or it has none */
+    int64_t last_end_ms; /* of any trial */
+    bool has_results;
+    bool is_matrix;     /* its oldest cell stands for it */
+    bool only_command;  /* compare only the scripts that the command names */
+    bool only_restored; /* only the texts that reruns of an Optuna script get back */
+    char *optuna_dir;   /* has its OPTUNA_INPUT_LIST; NULL: none does */
+    bool lacks_files;   /* a compared revision's package omits files, or it has none */
 };
 
 /* A revision whose trials run in a directory. */
@@ -44,6 +47,7 @@ struct version {
     const char *workdir;
     char *package; /* path; NULL: none */
     int64_t since_ms;
+    bool is_frozen;
 };
 
 static void stored_fini(struct stored *stored)
@@ -59,7 +63,7 @@ static bool stored_read(const char *home, const char *sweep, struct stored *stor
 {
     const struct where where = { .home = home };
     AUTO_LOOK struct look *look = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     stored->home = home;
     stored->ref = sweep;
     stored->changed = json_object();
@@ -67,6 +71,9 @@ static bool stored_read(const char *home, const char *sweep, struct stored *stor
         || look_ask(look, "show", "ref", sweep, &stored->sweep, &err) != ERR_OK) {
         return false;
     }
+    const json_t *counts = json_object_get(stored->sweep, "trials");
+    stored->has_results = json_int(counts, "finished") + json_int(counts, "pruned") > 0;
+    stored->last_end_ms = json_int(stored->sweep, "last_end_time");
     AUTO_FREE char *cell = mem_strdup(json_str(stored->sweep, "first_cell"));
     stored->is_matrix = cell != NULL;
     if (stored->is_matrix) {
@@ -111,6 +118,7 @@ static bool version_read(const char *home,
     }
     const struct yaml_node *project = yaml_get(version->file, "project");
     project = project != NULL ? project : &none;
+    version->is_frozen = project_is_frozen(text);
     const struct yaml_node *path = yaml_get(project, "path");
     version->root = fsx_path_join(json_text(stored->sweep, "directory"),
                                   path != NULL ? text_or(path->text, ".") : ".");
@@ -137,9 +145,9 @@ static bool is_configuration(const char *path)
 static bool
 is_included(const struct version *version, const char *base, const char *path)
 {
-    AUTO_STRBUF struct strbuf text = { 0 };
+    AUTO_STRBUF struct strbuf text = {};
     struct blob_hash hash;
-    struct err err = { 0 };
+    struct err err = {};
     return base != NULL
            && (str_ends(str_from(path), STR_LIT(".yaml"))
                || str_ends(str_from(path), STR_LIT(".yml")))
@@ -172,10 +180,11 @@ static bool has_changed(const struct stored *stored,
         || strcmp(entry->path, base_from_top) == 0) {
         return false;
     }
-    int64_t last_end_ms = json_int(stored->sweep, "last_end_time");
-    bool is_late = last_end_ms > 0 && change_ms(&status) > last_end_ms;
-    return (code
-            || (is_late ? is_configuration(path) : is_included(version, base, path)))
+    bool is_late = stored->last_end_ms > 0 && change_ms(&status) > stored->last_end_ms;
+    bool is_edit = (is_late || version->is_frozen)
+                   && file_is_versioned(entry->path, false, entry->size);
+    return (code || (is_edit && is_configuration(path))
+            || is_included(version, base, path))
            && blob_of_file(path, &hash, &size, NULL) == ERR_OK
            && !blob_hash_eq(&hash, &entry->hash);
 }
@@ -214,7 +223,7 @@ static bool is_new_version(struct stored *stored,
     AUTO_STRBUF struct strbuf packaged = STRBUF_INIT(CODE_FILE_BYTES_MAX);
     struct blob_hash then;
     struct blob_hash now;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (file_role_of(path, false) != ROLE_CONFIG
         || !code_use_covers(&stored->use, entry->path)
         || manifest_read_file(manifest, entry, &packaged, &ignored) != ERR_OK) {
@@ -309,7 +318,7 @@ static void compare(struct stored *stored, const struct version *version)
 {
     CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
     const struct yaml_node *command = yaml_get(version->file, "command");
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *ignore_file = fsx_path_join(version->root, IGNORE_FILE);
     bool has_manifest =
         !stored->only_command && !stored->only_restored && version->package != NULL
@@ -470,6 +479,53 @@ static bool has_run_with_changes(const struct stored *stored)
            && strcmp(json_text(tags, TAG_PROJECT_CHANGED_AT), time) == 0;
 }
 
+static void add_changed_data(struct stored *stored)
+{
+    CLEANUP(manifest_fini) struct manifest manifest = {};
+    CLEANUP(version_fini) struct version version = {};
+    const json_t *last =
+        json_array_get(stored->revisions, json_array_size(stored->revisions) - 1);
+    if (!version_read(stored->home, stored, last, &version)) {
+        return;
+    }
+    struct err ignored = {};
+    IGNORE_ERR(version.package != nullptr
+                   && manifest_read_package(version.package, &manifest, &ignored),
+               "then only times are compared");
+    if (!code_use_has_sweep(&stored->use, json_text(stored->sweep, "text"))) {
+        find_use(stored, version.root);
+    }
+    const struct data_search search = {
+        .root = version.root,
+        .workdir = version.workdir,
+        .use = &stored->use,
+        .manifest = &manifest,
+        .since_ms = stored->last_end_ms,
+        .writes_elsewhere =
+            version.is_frozen
+            || (!stored->is_matrix
+                && strcmp(json_text(stored->sweep, "state"), "finished") == 0)
+    };
+    changed_data_find(&search, stored->changed);
+}
+
+char *project_changed_since_results(const char *home, const char *sweep)
+{
+    CLEANUP(stored_fini) struct stored stored = {};
+    mem_free(list_changes(home, sweep, PROJECT_LAST_REVISION, &stored));
+    if (!stored.has_results) {
+        return nullptr;
+    }
+    const json_t *tags = json_object_get(stored.sweep, "tags");
+    if (json_str(tags, TAG_PROJECT_CHANGED) != nullptr
+        && strtoll(json_text(tags, TAG_PROJECT_CHANGED_AT), nullptr, 10)
+               >= stored.change_ms) {
+        json_object_clear(stored.changed);
+    }
+    add_changed_data(&stored);
+    return project_paths_list(stored.changed);
+}
+
 static char *matrix_warning(const char *files, const char *source, enum project_use use)
 {
     AUTO_STRBUF struct strbuf word = STRBUF_INIT(SIZE_MAX / 2);
@@ -548,7 +604,7 @@ void project_warn_of_checkpoint(const char *home, const char *sweep, warn_fn *wa
 static bool package_has(const char *package, const char *hash)
 {
     CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     bool found = false;
     if (package != NULL && manifest_read_package(package, &manifest, &err) == ERR_OK) {
         for (size_t i = 0; i < manifest.entries.len && !found; i++) {

@@ -12,6 +12,6 @@
 enum err_code project_check(const struct sweep_spec *spec,
                             const char *folder,
                             const char *source,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

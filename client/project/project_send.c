@@ -14,6 +14,7 @@
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "core/entry.h"
+#include "core/project_tags.h"
 #include "package/scan.h"
 
 /* ---- tags ---- */
@@ -46,6 +47,7 @@ static void add_tags(struct sent_project *sent,
     add_tag(sent, "mlflow.source.git.branch", git->branch);
     add_tag(sent, "mlflow.source.git.repoURL", git->remote);
     add_tag(sent, "winnow.project.hash", sent->origin.package);
+    add_tag(sent, TAG_PROJECT_PRIVATE, sent->info.private_files > 0 ? "true" : nullptr);
     if (git->commit != NULL) {
         add_tag(sent, "winnow.source.dirty", git->dirty ? "true" : "false");
     }
@@ -113,7 +115,7 @@ static enum err_code pack_folder(const struct spec_file *file,
     if (code == ERR_OK) {
         out->origin.package = out->info.hash.hex;
     } else if (err != NULL) {
-        err_wrap(err, "project '%s'", file->project.root);
+        (void)err_wrap(err, "project '%s'", file->project.root);
     }
     return code;
 }
@@ -123,7 +125,7 @@ static char *private_files_warning(const struct package_info *info)
     AUTO_FREE char *others =
         mem_printf(" and %llu more", (unsigned long long)info->private_files - 1);
     return mem_printf(
-        "the stored project has '%s'%s, which git ignores and which may hold keys; "
+        "the stored project has '%s'%s, which is private and may hold keys; "
         "if trials do not need that, name it in " IGNORE_FILE,
         info->first_private.text, info->private_files > 1 ? others : "");
 }
@@ -169,7 +171,7 @@ void project_pack_if_possible(const struct spec_file *file,
                               const struct package_limits *limits,
                               struct sent_project *out)
 {
-    struct err err = { 0 };
+    struct err err = {};
     *out = (struct sent_project){ .diff = { "" } };
     out->origin.tags = out->tags;
     if (spec->project.package

@@ -32,7 +32,7 @@ enum err_code project_pack(const struct spec_file *file,
                            const char *blob_dir,
                            const struct package_limits *limits,
                            struct sent_project *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* The same for a package that is good to have: what stands against it becomes the tag
  * winnow.project.not_packed. */
@@ -48,12 +48,12 @@ enum err_code project_send(const struct where *where,
                            const struct spec_file *file,
                            const struct sweep_spec *spec,
                            struct sent_project *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* The same, and submits the file as a new sweep; *answer_out names it. */
 enum err_code project_submit(const struct where *where,
                              const struct spec_file *file,
                              json_t **answer_out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 #endif

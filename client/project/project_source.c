@@ -141,7 +141,7 @@ enum err_code project_source_open(const struct project *project,
                                   struct err *err)
 {
     struct project_source opened = { .folder = NULL };
-    struct err cause = { 0 };
+    struct err cause = {};
     enum err_code code = ERR_OK;
     const char *key = project->git != NULL ? "git" : "archive";
     if (project->git == NULL && project->archive == NULL) {

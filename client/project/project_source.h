@@ -27,7 +27,7 @@ enum err_code project_source_open(const struct project *project,
                                   const char *directory,
                                   const char *source,
                                   struct project_source *out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* Whether the file lies in the project's folder, links followed: one from elsewhere
  * could name any file of this machine. */
 bool project_source_holds(const struct project_source *source, const char *path);
@@ -36,7 +36,7 @@ void project_source_warn_lone(const struct project_source *source,
                               const char *file,
                               warn_fn *warn);
 /* A new private folder for files that nobody needs for long (mem_free). */
-enum err_code project_make_scratch(char **path_out, struct err *err) MUST_USE;
+enum err_code project_make_scratch(char **path_out, struct err *err);
 /* A zeroed one is allowed. */
 void project_source_close(struct project_source *source);
 

@@ -171,7 +171,7 @@ enum err_code project_view(const struct where *where,
     struct viewer CLEANUP(viewer_fini) viewer = { .where = where };
     struct manifest CLEANUP(manifest_fini) was = { .place = NULL };
     struct manifest CLEANUP(manifest_fini) is = { .place = NULL };
-    struct manifest_changes changes = { 0 };
+    struct manifest_changes changes = {};
     if (viewer_open(&viewer, err) != ERR_OK
         || read_manifest(&viewer, sweep, NULL, &was, err) != ERR_OK
         || (other != NULL && read_manifest(&viewer, other, &was, &is, err) != ERR_OK)) {

@@ -18,10 +18,23 @@ enum err_code sources_pin(struct spec_file *file,
                           bool is_new,
                           struct err *err) MUST_USE;
 
+/* The same for the cell with these values (TAG_CELL). Of a matrix, it continues the
+ * cell that has them too. ERR_NOTFOUND: there is none, or it has no result. */
+enum err_code sources_pin_cell(struct spec_file *file,
+                               const char *values,
+                               const struct where *where,
+                               bool is_new,
+                               struct err *err);
+
 /* Fails if the trial, an object of `show`, has no files to pass on. */
+enum err_code source_find_files(struct look *look,
+                                const json_t *trial,
+                                bool *were_deleted_out,
+                                struct err *err);
+/* The same, with a warning if retention has deleted some. */
 enum err_code source_check_files(struct look *look,
                                  const json_t *trial,
                                  warn_fn *warn,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

@@ -33,7 +33,7 @@ static enum err_code read_base(const struct spec_file *file,
 void spec_config_record_hash(struct spec_file *file)
 {
     AUTO_YAML struct yaml_node *root = NULL;
-    AUTO_STRBUF struct strbuf bytes = { 0 };
+    AUTO_STRBUF struct strbuf bytes = {};
     AUTO_STRBUF struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
     struct blob_hash hash;
     if (strstr(file->text, "config") == NULL
@@ -99,7 +99,7 @@ enum err_code spec_config_check(const struct spec_file *file,
                                 warn_fn *warn,
                                 struct err *err)
 {
-    AUTO_STRBUF struct strbuf bytes = { 0 };
+    AUTO_STRBUF struct strbuf bytes = {};
     struct blob_hash hash;
     if (spec->config == NULL || spec->command == NULL || file->project.folder == NULL) {
         return ERR_OK;

@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/strbuf.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -182,7 +183,7 @@ void spec_file_use_mlproject(struct spec_file *file, const char *stored)
 static enum err_code
 report_faults(const struct spec_faults *faults, warn_fn *warn, struct err *err)
 {
-    size_t kept = faults->len < SPEC_FAULTS_MAX ? faults->len : SPEC_FAULTS_MAX;
+    size_t kept = MIN_OF(faults->len, SPEC_FAULTS_MAX);
     for (size_t i = 0; i + 1 < kept && warn != NULL; i++) {
         warn("%s", faults->list[i].msg);
     }
@@ -233,7 +234,7 @@ enum err_code spec_file_parse(const struct spec_file *file,
 static bool sweep_exists(const struct where *where, const char *name)
 {
     AUTO_JSON json_t *shown = NULL;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     return where_ask(where, "show", "ref", name, &shown, &ignored) == ERR_OK;
 }
 
@@ -264,7 +265,7 @@ enum err_code spec_file_read_imports(struct spec_file *file,
         file->imports = mem_take(&text);
         return ERR_OK;
     }
-    err_wrap(err, "%s", file->source);
+    (void)err_wrap(err, "%s", file->source);
     if (force_new || !sweep_exists(where, spec->name)) {
         return code;
     }

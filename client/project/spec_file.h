@@ -39,15 +39,14 @@ struct spec_file {
 
 /* Reads both files; a project from git or an archive is brought here first. ERR_INVALID
  * when the sweep file's own project path cannot be made out, with its position. */
-enum err_code
-spec_file_read(const char *path, struct spec_file *out, struct err *err) MUST_USE;
+enum err_code spec_file_read(const char *path, struct spec_file *out, struct err *err);
 /* A new file for a sweep that lives in `directory`: "-" is standard input, and
  * MLproject is looked for where the sweep's project is. A folder that is not there has
  * none. */
 enum err_code spec_file_read_for(const char *path,
                                  const char *directory,
                                  struct spec_file *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Adds `project` to a file that has no command, but an MLproject file beside it. The
  * key is stored, because a sweep with neither is an ask-tell study. `stored` is the
  * text of the sweep that the file is for, or NULL; a study stays one. */
@@ -57,7 +56,7 @@ enum err_code spec_file_from_text(const char *text,
                                   const char *source,
                                   const char *directory,
                                   struct spec_file *out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* Parses and checks with the samplers of this program, and whether the project's
  * folder, if it is here, has the files that the command names, and its config file the
  * parameters. Of several faults in the file all but the last go to `warn` (may be
@@ -65,7 +64,7 @@ enum err_code spec_file_from_text(const char *text,
 enum err_code spec_file_parse(const struct spec_file *file,
                               warn_fn *warn,
                               struct sweep_spec **out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* Reads the results that `import` of the file names, for spec_file_submit. They are not
  * needed to resume a sweep: if one of this name exists and `force_new` is false, an
  * error is left to the coordinator, which reports it only if it has to create a sweep.
@@ -74,7 +73,7 @@ enum err_code spec_file_read_imports(struct spec_file *file,
                                      const struct sweep_spec *spec,
                                      const struct where *where,
                                      bool force_new,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 /* Reports what was imported, if `status` of the response to the submission is
  * "created".
  */

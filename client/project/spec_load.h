@@ -18,20 +18,19 @@ void spec_config_record_hash(struct spec_file *file);
 enum err_code spec_config_check(const struct spec_file *file,
                                 const struct sweep_spec *spec,
                                 warn_fn *warn,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* The same for `winnow edit SWEEP FILE`. Errors in the sweep file itself are left to
  * the coordinator, which knows the sweep's rules. */
-enum err_code spec_config_check_file(const struct spec_file *file,
-                                     warn_fn *warn,
-                                     struct err *err) MUST_USE;
+enum err_code
+spec_config_check_file(const struct spec_file *file, warn_fn *warn, struct err *err);
 /* … and for an edit of the stored text `before`. *text (owned) is the new one, and gets
  * the hash if it names another base file. */
 enum err_code spec_config_check_edit(const char *before,
                                      char **text,
                                      const char *directory,
                                      warn_fn *warn,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 
 /* ---- spec_overrides.c: reads a sweep file with some of its keys overridden.
  *
@@ -46,15 +45,14 @@ struct spec_overrides {
 
 /* Applies one KEY=VALUE to the text of a sweep or workflow file; *text is owned.
  * inputs.NAME=PATH must name an existing input, and keeps its `package`. */
-enum err_code
-spec_override_apply(char **text, const char *item, struct err *err) MUST_USE;
+enum err_code spec_override_apply(char **text, const char *item, struct err *err);
 
 /* As spec_file_read. If an override makes the file invalid, the error names that
  * override instead of a line. The file on disk is not written. */
 enum err_code spec_file_read_with(const char *path,
                                   const struct spec_overrides *overrides,
                                   struct spec_file *out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 /* ---- spec_warnings.c: warnings about a sweep file that is valid but probably wrong.
  */
@@ -65,7 +63,7 @@ enum err_code spec_file_warn(const struct spec_file *file,
                              const struct sweep_spec *spec,
                              bool strict,
                              warn_fn *warn,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* Warns of a checkpoint that all trials would load, and of epochs that they would
  * repeat. Separate, because it is only for a sweep with trials to start. Those that ran
@@ -75,10 +73,20 @@ void spec_file_warn_of_checkpoint(const struct spec_file *file,
                                   int64_t first_start_ms,
                                   warn_fn *warn);
 
-/* Only the warning about a guess that adds a trial to a grid. */
-void spec_file_warn_guess_off_grid(const struct spec_file *file,
-                                   const struct sweep_spec *spec,
-                                   warn_fn *warn);
+/* Changes the current directory meanwhile, so other threads must not run. */
+struct resume_faults spec_resume_faults(const struct command_template *command,
+                                        const char *directory);
+
+/* Sets `project.freeze` if the file leaves open where trials run, and they would take
+ * each other's models in one directory. Reports that to `say`, which may be NULL. */
+void spec_file_isolate(struct spec_file *file, warn_fn *say);
+
+/* Fails if a searched parameter cannot reach the program: the file does not pass it on,
+ * and the program is shell text or a script, in a project that does not refer to
+ * winnow. */
+enum err_code spec_file_check_params(const struct spec_file *file,
+                                     const struct sweep_spec *spec,
+                                     struct err *err);
 
 /* Whether the parameter can reach the program, which has a command. */
 bool spec_file_passes_param(const struct spec_file *file,

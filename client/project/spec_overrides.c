@@ -288,7 +288,7 @@ static const char *without_position(const struct spec_file *file, const struct e
 static bool
 has_fault(const struct spec_file *file, const char *text, const struct err *fault)
 {
-    struct err own = { 0 };
+    struct err own = {};
     return check_text(file, text, &own) != ERR_OK
            && strncmp(without_position(file, &own), without_position(file, fault),
                       COMPARED_BYTES)
@@ -321,7 +321,7 @@ find_section(const struct spec_file *file, const char *text, const char *item)
                                             "stop." };
     for (size_t i = 0; i < ARRAY_LEN(sections); i++) {
         AUTO_FREE char *changed = mem_strdup(text);
-        struct err ignored = { 0 };
+        struct err ignored = {};
         if (apply_override(&changed, sections[i], item, &ignored) == ERR_OK
             && check_text(file, changed, &ignored) == ERR_OK) {
             return sections[i];
@@ -454,7 +454,7 @@ enum err_code spec_file_read_with(const char *path,
     AUTO_STRBUF struct strbuf original = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_FREE char *real = NULL;
-    struct err fault = { 0 };
+    struct err fault = {};
     /* spec_file_read has the messages for what is not a sweep file at all. */
     if (overrides->len == 0 || fsx_real_path(path, &real, NULL) != ERR_OK
         || fsx_read_text(real, &original, NULL) != ERR_OK || !is_yaml_map(&original)) {

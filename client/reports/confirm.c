@@ -85,7 +85,7 @@ static enum err_code poll_trials(struct look *look,
 /* `shown` is `show` of a trial or of one run. */
 static double missed_by(const struct sweep_spec *spec, const json_t *shown)
 {
-    double results[RESULTS_MAX] = { 0 };
+    double results[RESULTS_MAX] = {};
     for (size_t i = objectives_len(spec); i < results_len(spec); i++) {
         const struct objective *of = results_at(spec, i);
         bool first =

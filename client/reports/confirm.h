@@ -38,7 +38,7 @@ enum err_code confirm_add_guess(const struct where *where,
                                 struct ev_steer *steer,
                                 uint32_t numbers[RUNS_MAX],
                                 struct confirm *confirm,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* Whether there are trials to repeat and no coordinator is running, so that the caller
  * would run them. *since_ms_out is when the oldest of the best trials started. */
@@ -51,7 +51,7 @@ bool confirm_runs_here(const struct where *where,
 enum err_code confirm_read(const struct where *where,
                            const json_t *response,
                            struct confirm *confirm,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 void confirm_fini(struct confirm *confirm);
 

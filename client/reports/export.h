@@ -27,7 +27,7 @@ void export_add_collected(const json_t *names, struct export_columns *columns);
 enum err_code export_add_columns(struct look *look,
                                  const char *ref,
                                  struct export_columns *columns,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 void export_columns_fini(struct export_columns *columns);
 
 /* Adds state, objective, value and step to the trials among `runs`: MLflow's status
@@ -36,7 +36,7 @@ void export_columns_fini(struct export_columns *columns);
 enum err_code export_add_outcomes(struct look *look,
                                   json_t *runs,
                                   json_t *objectives,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 typedef enum err_code export_rows_fn(void *ctx, const json_t *rows, struct err *err);
 
@@ -45,6 +45,6 @@ enum err_code export_points(struct look *look,
                             const json_t *run,
                             export_rows_fn *fn,
                             void *ctx,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

@@ -58,7 +58,7 @@ static const json_t *add_response(struct page_data *report,
 {
     AUTO_JSON json_t *given = args;
     json_t *response = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (look_query(report->look, query, given, &response, &err) != ERR_OK) {
         return NULL;
     }
@@ -128,7 +128,7 @@ static void add_curves(struct page_data *report, const char *run, uint64_t runs)
         add_response(report, path, "metrics", json_object_with("run", run));
     size_t len = json_array_size(metrics);
     uint64_t points =
-        min_u64(CURVE_POINTS_MIN + REPORT_POINTS / (runs * len + 1), CURVE_POINTS_MAX);
+        MIN_OF(CURVE_POINTS_MIN + REPORT_POINTS / (runs * len + 1), CURVE_POINTS_MAX);
     for (size_t i = 0, curves = 0; i < len && curves < RUN_CURVES_MAX; i++) {
         const char *metric = json_text(json_array_get(metrics, i), "key");
         if (!str_starts(str_from(metric), STR_LIT("system/"))) {
@@ -182,7 +182,9 @@ add_details(struct page_data *report, const json_t *trial, int64_t output_bytes)
     json_put(report->responses, files,
              report_files_read(report->look, run, &report->file_bytes_left));
     add_end_of_output(report, run, output_bytes);
-    add_response(report, setup, "setup", json_object_with("run", run));
+    json_t *of_run = json_object_with("run", run);
+    json_put_bool(of_run, "only_differing", true); /* a report is sent to others */
+    add_response(report, setup, "setup", of_run);
     AUTO_FREE char *history = mem_printf("%s/history", page);
     add_response(report, history, "history", json_object_with("ref", name));
     AUTO_FREE char *below =
@@ -196,7 +198,7 @@ add_details(struct page_data *report, const json_t *trial, int64_t output_bytes)
         AUTO_FREE char *summary = mem_printf("sweeps/%s/summary", run);
         add_response(report, summary, "summary", json_object_with("sweep", run));
     }
-    add_curves(report, run, min_u64(json_array_size(report->trials), DETAILS_MAX));
+    add_curves(report, run, MIN_OF(json_array_size(report->trials), DETAILS_MAX));
 }
 
 /* Appends the trials with these numbers, each with its last log line. */

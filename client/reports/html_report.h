@@ -19,6 +19,6 @@ enum err_code html_report(struct look *look,
                           const json_t *subject,
                           const json_t *table,
                           struct strbuf *out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 #endif

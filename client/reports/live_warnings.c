@@ -44,7 +44,7 @@ live_warnings_read(struct live_warnings *live, const char *home, const char *swe
 {
     AUTO_JSON json_t *warnings = NULL;
     const struct where where = { .home = home };
-    struct err err = { 0 };
+    struct err err = {};
     if (where_ask(&where, "warnings", "sweep", sweep_id, &warnings, &err) != ERR_OK) {
         return NULL; /* the final report has them too */
     }

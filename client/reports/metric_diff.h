@@ -23,6 +23,6 @@ enum err_code metric_diff(struct look *look,
                           const struct metric_run *now,
                           json_t *rows,
                           bool *same_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 #endif

@@ -71,10 +71,9 @@ static void log_add(struct log *log, const struct record *record)
     json_push(log->rows, row);
 }
 
-static enum err_code log_record(void *ctx, const struct record *record, struct err *err)
+static enum err_code log_record(void *ctx, const struct record *record, struct err *)
 {
     struct log *log = ctx;
-    UNUSED(err);
     if (record->kind == REC_AGENT) {
         mem_free(map_u64_set(&log->agents, record->as.agent.agent,
                              mem_strdup(record->as.agent.id)));
@@ -136,7 +135,7 @@ static void
 read_points(void *ctx, const struct replay_ask *ask, struct replay_points *out)
 {
     struct checking *checking = ctx;
-    struct curve_points points = { 0 };
+    struct curve_points points = {};
     struct curve_ref ref = { .run_key = ask->run_key,
                              .attempt = ask->key.attempt,
                              .metric = ask->metric,
@@ -153,10 +152,8 @@ read_points(void *ctx, const struct replay_ask *ask, struct replay_points *out)
     curve_points_fini(&points);
 }
 
-static enum err_code
-check_record(void *ctx, const struct record *record, struct err *err)
+static enum err_code check_record(void *ctx, const struct record *record, struct err *)
 {
-    UNUSED(err);
     replay_check_record(ctx, record);
     return ERR_OK;
 }

@@ -15,7 +15,7 @@ struct store_reader;
 enum err_code replay_list_events(struct store_reader *reader,
                                  const char *run_id,
                                  json_t *rows,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* Appends a row {what, trial, attempt, parameter, stored, derived} for each of the
  * first 1000 differences. The summary counts all of them. */
@@ -23,6 +23,6 @@ enum err_code replay_find_differences(struct store_reader *reader,
                                       const char *run_id,
                                       json_t *rows,
                                       struct replay_summary *summary_out,
-                                      struct err *err) MUST_USE;
+                                      struct err *err);
 
 #endif

@@ -31,7 +31,7 @@ static void put_content(struct look *look, const char *hash, size_t size, json_t
         return;
     }
     AUTO_FREE unsigned char *bytes = mem_alloc(size + 1);
-    struct err err = { 0 };
+    struct err err = {};
     if (look_receive(look, hash, fileno(copy), &err) == ERR_OK
         && fseek(copy, 0, SEEK_SET) == 0 && fread(bytes, 1, size, copy) == size) {
         size_t len = sodium_base64_encoded_len(size, sodium_base64_VARIANT_ORIGINAL);
@@ -53,7 +53,7 @@ static int compare_newest_first(const void *left, const void *right)
 json_t *report_files_read(struct look *look, const char *run, uint64_t *bytes_left)
 {
     AUTO_JSON json_t *found = NULL;
-    AUTO_VEC VEC(const void *) own = { 0 };
+    AUTO_VEC VEC(const void *) own = {};
     IGNORE_ERR(look_ask(look, "artifacts", "run", run, &found, NULL),
                "then it has none");
     for (size_t i = 0; i < json_array_size(found); i++) {

@@ -18,7 +18,7 @@ struct sweep_spec *stored_sweep_spec(const json_t *sweep)
                                             .pruners = &pruner_registry_all,
                                             .command_optional = true };
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     return sweep_spec_parse(&input, &spec, &err) == ERR_OK ? spec : NULL;
 }
 
@@ -45,7 +45,7 @@ static char *warn_of_removed(const struct space *space, const json_t *trial)
 {
     AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
     const json_t *params = json_object_get(trial, "params");
-    struct err err = { 0 };
+    struct err err = {};
     if (params == NULL || space->open
         || point_from_json(space, params, x, &err) == ERR_OK) {
         return NULL;
@@ -59,7 +59,7 @@ static char *point_key(const struct space *space, const json_t *trial)
 {
     AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
     AUTO_STRBUF struct strbuf key = STRBUF_INIT(SIZE_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     if (point_from_json(space, json_object_get(trial, "params"), x, &err) != ERR_OK) {
         return NULL;
     }

@@ -138,7 +138,7 @@ enum err_code run_diff_files(const char *original,
 {
     struct manifest then = { .place = NULL };
     struct manifest now = { .place = NULL };
-    struct manifest_changes changes = { .all = { 0 } };
+    struct manifest_changes changes = { .all = {} };
     CLEANUP(left_out_fini) struct left_out left_out = left_out_read(original);
     struct package_filter comparing = *filter;
     comparing.sharing = SHARE_NOTHING;

@@ -15,7 +15,7 @@ enum err_code run_diff(struct look *look,
                        const json_t *trial,
                        const char *new_sweep,
                        json_t *report,
-                       struct err *err) MUST_USE;
+                       struct err *err);
 
 struct package_filter;
 /* Adds the files that differ between two project directories to that report. `filter`
@@ -24,6 +24,6 @@ enum err_code run_diff_files(const char *original,
                              const char *current,
                              const struct package_filter *filter,
                              json_t *report,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 #endif

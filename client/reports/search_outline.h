@@ -13,6 +13,6 @@ struct look;
 enum err_code search_outline_put(struct look *look,
                                  const json_t *summary,
                                  json_t *object,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

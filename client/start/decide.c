@@ -32,23 +32,18 @@ enum file_decision start_decide(const struct where *where,
                                               .mlproject = file->mlproject,
                                               .resume = true,
                                               .dry_run = true } };
-    struct err refusal = {
-        .msg = "the home's coordinator is of an earlier release; use winnow edit"
-    };
+    struct err refusal = {};
     AUTO_JSON json_t *response = NULL;
     IGNORE_ERR(where_steer(where, &steer, NULL, &response, &refusal), "see below");
     json_t *earlier = json_object_get(response, "earlier");
-    const char *name = json_str(earlier, "decision");
+    const char *name = json_text(earlier, "decision");
     for (enum file_decision each = FILE_NEW; each <= FILE_REFUSE; each++) {
-        if (name != NULL
-                ? strcmp(name, file_decision_name(each)) == 0
-                : strcmp(json_text(earlier, "effect"), file_decision_effect(each))
-                      == 0) {
+        if (strcmp(name, file_decision_name(each)) == 0) {
             *earlier_out = json_incref(earlier);
             return each;
         }
     }
-    /* The edit is refused, or the coordinator is of an earlier release. */
+    /* The edit is refused, or the coordinator gave no answer. */
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_SWEEP_SPEC struct sweep_spec *stored =
         edited_file_parse(file, json_text(sweep, "text"));

@@ -17,6 +17,12 @@ enum file_decision start_decide(const struct where *where,
                                 const json_t *sweep,
                                 json_t **earlier_out);
 
+/* Whether the sweep's results go on counting without a question. */
+static inline bool file_decision_keeps_results(enum file_decision decision)
+{
+    return decision == FILE_RESUME || decision == FILE_EDIT || decision == FILE_NOTHING;
+}
+
 bool start_has_ended(const json_t *sweep);
 /* Whether a command or a coordinator is running it. */
 bool start_is_held(const json_t *sweep);

@@ -6,6 +6,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "client/connection/parent_run.h"
@@ -13,10 +14,12 @@
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"
+#include "client/project/spec_load.h"
 #include "client/start/decide.h"
 #include "core/matrix_tags.h"
 #include "core/spec/cell_identity.h"
 #include "core/spec/cell_match.h"
+#include "core/spec/former_defaults.h"
 #include "core/step_tags.h"
 
 #define CREATION_LOCK "matrix.lock"
@@ -81,11 +84,8 @@ read_stored(struct matrix_start *start, const struct where *where, struct err *e
         return code == ERR_NOTFOUND ? ERR_OK : code;
     }
     AUTO_JSON json_t *seen = json_object();
-    AUTO_JSON json_t *service = where_service(where, NULL);
-    start->by_label =
-        json_flag(service, "runs_matrices") && !json_flag(service, "relabels_cells");
     AUTO_JSON json_t *args = json_object_with("ref", json_text(start->parent, "id"));
-    json_put_bool(args, start->by_label ? "removed" : "replaced", true);
+    json_put_bool(args, "replaced", true);
     if (look_query(look, "cells", args, &start->stored, err) != ERR_OK) {
         return err->code;
     }
@@ -157,7 +157,7 @@ take_stored(struct matrix_start *start, size_t index, json_t *row, bool is_same)
     if (is_same
         && (starts_over || rebase_cell(cell, &start->matrix.cells[index], stored))) {
         enum key_change change = sweep_spec_change(stored, cell->spec).kind;
-        cell->facts.change = change < CHANGE_SEARCH ? change : CHANGE_SEARCH;
+        cell->facts.change = MIN_OF(change, CHANGE_SEARCH);
         if (!start->matrix.cells[index].is_selected) {
             cell->cause = cell_search_difference(stored, cell->spec);
         }
@@ -195,11 +195,11 @@ apply_match(struct matrix_start *start, size_t index, json_t *same, json_t *outd
         const char *name = json_text(displaces ? outdated : row, "name");
         bool may_continue = !displaces && start->wish == WISH_NONE
                             && cell->facts.change == CHANGE_PROGRAM;
-        err_set(&start->refusal, ERR_STATE,
-                "cell %s is running, and would be replaced%s%s; %sstop it first", name,
-                cell->cause != NULL ? " because the file differs in " : "",
-                text_or(cell->cause, ""),
-                may_continue ? "pass --continue to keep its results, or " : "");
+        (void)err_set(&start->refusal, ERR_STATE,
+                      "cell %s is running, and would be replaced%s%s; %sstop it first",
+                      name, cell->cause != NULL ? " because the file differs in " : "",
+                      text_or(cell->cause, ""),
+                      may_continue ? "pass --continue to keep its results, or " : "");
     }
 }
 
@@ -207,13 +207,11 @@ apply_match(struct matrix_start *start, size_t index, json_t *same, json_t *outd
 static struct cell_match describe_cell(const struct sweep_spec *spec,
                                        const char *digest,
                                        const char *name,
-                                       const char *values,
-                                       bool by_label)
+                                       const char *values)
 {
     AUTO_FREE char *identity =
         spec != NULL ? cell_identity_with_config(spec, digest) : NULL;
-    return (struct cell_match){ .identity = mem_printf("%s%s", text_or(identity, ""),
-                                                       by_label ? values : ""),
+    return (struct cell_match){ .identity = mem_strdup(text_or(identity, "")),
                                 .name = name,
                                 .values = values };
 }
@@ -233,16 +231,16 @@ static void match_cells(struct matrix_start *start,
     for (size_t i = 0; i < len; i++) {
         const struct matrix_cell *cell = &start->matrix.cells[i];
         AUTO_FREE char *digest = config_digest(&bases, start->cells[i].spec, "");
-        cells[i] = describe_cell(start->cells[i].spec, digest, cell->name, cell->values,
-                                 start->by_label);
+        cells[i] =
+            describe_cell(start->cells[i].spec, digest, cell->name, cell->values);
     }
     for (size_t i = 0; i < stored_len; i++) {
         const json_t *row = json_array_get(start->stored, i);
         AUTO_SWEEP_SPEC struct sweep_spec *spec =
             edited_file_parse(file, json_text(row, "text"));
         AUTO_FREE char *digest = config_digest(&bases, spec, json_text(row, "project"));
-        stored[i] = describe_cell(spec, digest, json_text(row, "name"),
-                                  json_text(row, "cell"), start->by_label);
+        stored[i] =
+            describe_cell(spec, digest, json_text(row, "name"), json_text(row, "cell"));
         stored[i].is_current = json_flag(row, "current");
     }
     cells_match(cells, len, stored, stored_len);
@@ -268,6 +266,11 @@ static enum err_code add_selected(struct matrix_start *start,
     bool is_known = trials > 0 && (start->first == NULL || start->trials > 0);
     start->trials = is_known ? start->trials + trials : 0;
     start->first = start->first != NULL ? start->first : cell;
+    /* A stored matrix must still resume. */
+    if (start->parent == NULL && start->first == cell
+        && spec_file_check_params(&cell->file, cell->spec, err) != ERR_OK) {
+        return err->code;
+    }
     return spec_file_read_imports(&cell->file, cell->spec, where, cell->stored == NULL,
                                   err);
 }
@@ -289,6 +292,55 @@ static enum err_code pin_inputs(struct spec_file *file,
     return matrix_file_read(file, NULL, matrix, err);
 }
 
+static enum err_code
+parse_cells(const struct spec_file *file, struct matrix_start *start, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < start->matrix.len && code == ERR_OK; i++) {
+        struct cell_start *cell = &start->cells[i];
+        spec_file_fini(&cell->file);
+        sweep_spec_cleanup(&cell->spec);
+        code = matrix_file_cell(file, start->matrix.cells[i].text, &cell->file,
+                                &cell->spec, err);
+    }
+    return code;
+}
+
+/* Cells are matched before the engine could add these keys. New cells get them too, so
+ * that all are ranked alike, unless the file has another objective by now. */
+static enum err_code keep_former_defaults(struct spec_file *file,
+                                          const struct where *where,
+                                          struct matrix_start *start,
+                                          struct err *err)
+{
+    AUTO_JSON json_t *revisions = nullptr;
+    const json_t *oldest = json_array_get(start->stored, 0);
+    AUTO_SWEEP_SPEC struct sweep_spec *stored =
+        edited_file_parse(file, json_text(oldest, "text"));
+    if (stored == nullptr
+        || strcmp(stored->objective.metric, start->cells[0].spec->objective.metric) != 0
+        || where_ask(where, "revisions", "sweep", json_text(oldest, "id"), &revisions,
+                     nullptr)
+               != ERR_OK) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *given = mem_take(&file->text);
+    file->text = former_defaults_add(
+        given, (uint32_t)json_int(json_array_get(revisions, 0), "rules"));
+    file->text_len = strlen(file->text);
+    if (strcmp(given, file->text) == 0) {
+        return ERR_OK;
+    }
+    struct sweep_matrix again = {};
+    if (matrix_file_read(file, nullptr, &again, err) != ERR_OK) {
+        matrix_fini(&again);
+        return err->code;
+    }
+    matrix_fini(&start->matrix);
+    start->matrix = again;
+    return parse_cells(file, start, err);
+}
+
 enum err_code matrix_start_load(struct spec_file *file,
                                 const struct where *where,
                                 enum file_wish wish,
@@ -300,14 +352,17 @@ enum err_code matrix_start_load(struct spec_file *file,
         return code;
     }
     code = pin_inputs(file, where, &out->matrix, err);
+    if (code == ERR_OK) {
+        code = matrix_file_pin(file, where, wish == WISH_NEW, &out->matrix, err);
+    }
     out->wish = wish;
     out->cells = mem_alloc_array(out->matrix.len, sizeof *out->cells);
-    for (size_t i = 0; i < out->matrix.len && code == ERR_OK; i++) {
-        code = matrix_file_cell(file, out->matrix.cells[i].text, &out->cells[i].file,
-                                &out->cells[i].spec, err);
-    }
+    code = code == ERR_OK ? parse_cells(file, out, err) : code;
     if (code == ERR_OK && !wants_new_matrix(out)) {
         code = read_stored(out, where, err);
+    }
+    if (code == ERR_OK && out->parent != NULL) {
+        code = keep_former_defaults(file, where, out, err);
     }
     if (code == ERR_OK && out->parent != NULL) {
         match_cells(out, file, where);
@@ -368,7 +423,7 @@ struct matrix_cost matrix_start_cost(const struct matrix_start *start,
                                      struct strbuf *out)
 {
     struct matrix_cost cost = { .may_continue = true };
-    size_t counts[FILE_REFUSE + 1] = { 0 };
+    size_t counts[FILE_REFUSE + 1] = {};
     const char *causes[FILE_REFUSE + 1] = { NULL };
     if (start->parent == NULL) {
         return cost;
@@ -397,10 +452,6 @@ struct matrix_cost matrix_start_cost(const struct matrix_start *start,
     add_count(start->matrix.len - start->matrix.selected, "not selected",
               causes[FILE_NOTHING], out);
     add_count(leaving, "to leave the table but stay stored", NULL, out);
-    if (start->by_label && counts[FILE_NEW] + counts[FILE_REPLACE] > 0) {
-        strbuf_adds(out, "; the coordinator is of an earlier release, which cannot "
-                         "reuse renamed or replaced cells");
-    }
     return cost;
 }
 
@@ -432,7 +483,7 @@ static int lock_creation(const struct where *where)
 static void put_mixed_tag(const struct matrix_start *start, json_t *tags)
 {
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(TAG_VALUE_CHARS_MAX);
-    CLEANUP(map_str_fini) struct map_str seen = { 0 };
+    CLEANUP(map_str_fini) struct map_str seen = {};
     for (size_t i = 0; i < start->matrix.len; i++) {
         struct str rest = str_from(start->cells[i].cause);
         struct str key;
@@ -522,7 +573,7 @@ static enum err_code send_cell(struct submission *self,
     submit.text = cell->spec->text; /* without the password of its project */
     submit.origin = (struct origin){ origin->package, tags, len };
     submit.reserve = self->common->reserve;
-    if (!is_new && !self->start->by_label) {
+    if (!is_new) {
         submit.cell = json_text(cell->stored, "id");
         submit.only_relabels = decision == FILE_NOTHING;
     }
@@ -549,9 +600,7 @@ static enum err_code submit_cell(struct submission *self, size_t index, struct e
     if (decision == FILE_NOTHING && cell->is_selected) {
         json_put_bool(self->selected, json_text(stored, "id"), true);
     }
-    if (decision == FILE_NOTHING
-        && (stored == NULL || is_in_place
-            || (self->start->by_label && !cell->is_selected))) {
+    if (decision == FILE_NOTHING && (stored == NULL || is_in_place)) {
         return ERR_OK;
     }
     enum err_code code = send_cell(self, index, decision, err);
@@ -587,12 +636,6 @@ enum err_code matrix_start_submit(const struct matrix_start *start,
     struct submission self = {
         .start = start, .where = where, .common = common, .selected = selected
     };
-    AUTO_JSON json_t *service = where_service(where, NULL);
-    if (service != NULL && !json_flag(service, "runs_matrices")) {
-        return err_set(
-            err, ERR_STATE,
-            "the coordinator is of an earlier release, which cannot run a matrix");
-    }
     AUTO_FD int lock = start->parent == NULL ? lock_creation(where) : -1;
     enum err_code code = write_parent(&self, err);
     for (size_t i = 0; i < start->matrix.len && code == ERR_OK; i++) {
@@ -608,8 +651,7 @@ enum err_code matrix_start_submit(const struct matrix_start *start,
                      : start_has_ended(*out) ? "finished"
                                              : "resumed");
     }
-    if (code == ERR_OK && start->matrix.has_selection
-        && json_flag(service, "relabels_cells")) {
+    if (code == ERR_OK && start->matrix.has_selection) {
         json_put(*out, "selected", json_incref(selected));
     }
     mem_free(self.parent_id);

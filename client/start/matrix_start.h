@@ -29,7 +29,6 @@ struct matrix_start {
      * cell of the file refers to, and "has_successor" those whose label stays. */
     json_t *stored;
     enum file_wish wish; /* or the user's answer */
-    bool by_label;       /* the coordinator is too old to relabel cells */
     bool had_table;      /* the parent has TAG_MATRIX_TABLE */
     bool was_mixed;      /* the parent has TAG_MATRIX_MIXED */
     struct err refusal;  /* why the file cannot run at present */
@@ -40,7 +39,7 @@ enum err_code matrix_start_load(struct spec_file *file,
                                 const struct where *where,
                                 enum file_wish wish,
                                 struct matrix_start *out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* Never FILE_ASK or FILE_REFUSE, but the engine may still refuse an edit. */
 enum file_decision matrix_start_decide(const struct matrix_start *start, size_t index);
@@ -61,7 +60,7 @@ enum err_code matrix_start_submit(const struct matrix_start *start,
                                   const struct where *where,
                                   const struct ev_submit *common,
                                   json_t **out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 void matrix_start_fini(struct matrix_start *start);
 #define AUTO_MATRIX_START CLEANUP(matrix_start_fini)

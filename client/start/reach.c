@@ -6,7 +6,6 @@
 #include "base/sys/fsx.h"
 #include "client/connection/where.h"
 #include "client/launch/launch.h"
-#include "client/project/keep_project.h"
 #include "client/project/project.h"
 #include "client/project/shell_environment.h"
 #include "coordinator/requests/requests.h"
@@ -80,29 +79,19 @@ static enum err_code check_earlier(const struct start_request *request,
 static enum err_code submit(const struct start_request *request,
                             const struct attachment_config *setup,
                             struct attachment *attachment,
-                            bool reserve,
                             json_t **out,
                             struct err *err)
 {
-    AUTO_SENT_PROJECT struct sent_project sent = { .problem = NULL };
-    /* An earlier release cannot be given the package later. */
-    if (request->origin == NULL && attachment_state(attachment).is_older) {
-        const struct package_limits limits = { .bytes_max = KEEP_BYTES_MAX,
-                                               .files_max = KEEP_FILES_MAX };
-        AUTO_FREE char *blobs = fsx_path_join(setup->home, BLOB_FOLDER);
-        project_pack_if_possible(request->file, request->spec, blobs, &limits, &sent);
-    }
-    if (sent.problem != NULL) {
-        setup->warn("%s", sent.problem);
-    }
     struct ev_submit event = spec_file_submit(request->file, request->wish == WISH_NEW);
-    event.origin = request->origin != NULL ? *request->origin : sent.origin;
-    event.reserve = reserve;
+    if (request->origin != NULL) {
+        event.origin = *request->origin;
+    }
+    event.reserve = true;
     if (request->matrix != NULL) {
         const struct where where = { .home = setup->home, .warn = setup->warn };
         return matrix_start_submit(request->matrix, &where, &event, out, err);
     }
-    event.edits = !attachment_state(attachment).is_older;
+    event.edits = true;
     event.continues = request->wish == WISH_CONTINUE;
     AUTO_JSON json_t *args = where_submit_args(&event);
     return request->wish == WISH_NEW
@@ -181,17 +170,9 @@ enum err_code start_find(const struct start_request *request,
 {
     const struct attachment_config *setup = &workers->config.attachment;
     struct attachment *attachment = workers->attachment;
-    struct err missing = { 0 };
+    struct err missing = {};
     *earlier_out = find_earlier(request, attachment, &missing);
     const json_t *earlier = *earlier_out;
-    if (attachment_state(attachment).is_older
-        && (setup->has_pool || setup->is_detached || missing.code == ERR_UNSUPPORTED
-            || json_flag(earlier, "users"))) {
-        return err_set(err, ERR_LOCKED,
-                       "a coordinator of an earlier release holds the home '%s': wait "
-                       "for it, or add this sweep with winnow submit",
-                       setup->home);
-    }
     if (request->file == NULL && json_str(earlier, "id") == NULL) {
         return err_set(err, missing.code, "%s", missing.msg);
     }
@@ -207,7 +188,7 @@ enum err_code start_reach(const struct start_request *request,
     const struct attachment_config *setup = &workers->config.attachment;
     struct attachment *attachment = workers->attachment;
     if (request->file != NULL
-        && submit(request, setup, attachment, true, out, err) != ERR_OK) {
+        && submit(request, setup, attachment, out, err) != ERR_OK) {
         return err->code;
     }
     const json_t *sweep = request->file != NULL ? *out : earlier;
@@ -258,12 +239,10 @@ enum err_code start_record(const struct start_request *request,
                                              .warn = warn };
     struct attachment *attachment = attachment_create(&setup);
     enum err_code code = attachment_connect(attachment, err);
-    /* An earlier release would keep the sweep for an agent that this command lacks. */
-    bool reserve = !attachment_state(attachment).is_older;
     if (code == ERR_OK) {
         code = request->file != NULL
-                   ? submit(request, &setup, attachment, reserve, out, err)
-                   : resume(request, attachment, request->sweep, reserve, out, err);
+                   ? submit(request, &setup, attachment, out, err)
+                   : resume(request, attachment, request->sweep, true, out, err);
     }
     if (code == ERR_OK) {
         notify_continuing(request, *out);
@@ -272,10 +251,8 @@ enum err_code start_record(const struct start_request *request,
         && strcmp(json_text(*out, "state"), "running") == 0) {
         AUTO_JSON json_t *args = json_object_with("do", "add");
         json_put_str(args, "text", workers->pool);
-        if (!attachment_state(attachment).is_older) {
-            json_put_str(args, "holder",
-                         text_or(request->launch_id, json_text(*out, "id")));
-        }
+        json_put_str(args, "holder",
+                     text_or(request->launch_id, json_text(*out, "id")));
         code = attachment_request(attachment, "pool", args, NULL, err);
     }
     if (code == ERR_OK) {

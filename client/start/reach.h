@@ -45,21 +45,21 @@ const char *start_request_ref(const struct start_request *request);
 enum err_code start_find(const struct start_request *request,
                          struct local_workers *workers,
                          json_t **earlier_out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* Submits or resumes the sweep, and holds it. *out: the response, and the sweep as a
  * poll describes it. */
 enum err_code start_reach(const struct start_request *request,
                           struct local_workers *workers,
                           const json_t *earlier,
                           json_t **out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* The same for workers that another process opens. */
 enum err_code start_record(const struct start_request *request,
                            const char *home,
                            const struct local_workers_config *workers,
                            warn_fn *warn,
                            json_t **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* Whether the workers of `own` should also run the interrupted `sweep`: it is part of
  * their launch or, with `takes_any`, has their place. If something prevents that,

@@ -18,12 +18,11 @@
 
 /* On the agent's machine: waits at the Unix socket `path` for as long as the process
  * `agent` lives, then relays. ERR_CLOSED: that process has ended. */
-enum err_code tunnel_accept(const char *path, pid_t agent, struct err *err) MUST_USE;
+enum err_code tunnel_accept(const char *path, pid_t agent, struct err *err);
 
 /* Runs the command, which leads to tunnel_accept, again and again until the job is over
  * or nothing listens at `endpoint` (tcp://HOST:PORT). `argv` ends in NULL. */
-enum err_code tunnel_maintain(const char *endpoint,
-                              const char *const *argv,
-                              struct err *err) MUST_USE;
+enum err_code
+tunnel_maintain(const char *endpoint, const char *const *argv, struct err *err);
 
 #endif

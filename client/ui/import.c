@@ -14,6 +14,8 @@
 
 #define CACHE_KIND   "imports"
 #define BUSY_POLL_MS 100
+/* Grows when copies get other content, so that cached ones are not used. */
+#define FORMAT 1
 
 struct fingerprint {
     uint64_t hash; /* of the files' paths, sizes and times, in any order */
@@ -35,7 +37,7 @@ static void add_file(const char *path, struct fingerprint *sum)
 /* Of a directory without its artifacts, or of a database with its write-ahead log. */
 static struct fingerprint fingerprint_of(const char *path)
 {
-    struct fingerprint sum = { .hash = str_hash64(str_from(path)) };
+    struct fingerprint sum = { .hash = str_hash64(str_from(path)) + FORMAT };
     if (!fsx_is_dir(path)) {
         AUTO_FREE char *log = mem_printf("%s-wal", path);
         add_file(path, &sum);
@@ -100,7 +102,7 @@ ui_import(const char *path, warn_fn *warn, struct cache_entry *entry, struct err
         return code;
     }
     const struct mlflow_import_config config = {
-        .home = entry->dir, .source = path, .no_artifacts = true, .warn = warn
+        .home = entry->dir, .source = path, .links_artifacts = true, .warn = warn
     };
     if (fsx_remove_tree(entry->dir, err) != ERR_OK
         || fsx_mkdirs(entry->dir, 0700, err) != ERR_OK

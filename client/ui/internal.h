@@ -19,7 +19,7 @@ struct readers *readers_create(const struct where *where) MUST_USE;
 void readers_destroy(struct readers *readers);
 /* Reads an empty home while the real one does not exist. */
 enum err_code
-readers_take(struct readers *readers, struct reader *out, struct err *err) MUST_USE;
+readers_take(struct readers *readers, struct reader *out, struct err *err);
 /* `code` is the outcome of its use. False: it had lost its connection. */
 bool readers_return(struct readers *readers, struct reader reader, enum err_code code);
 

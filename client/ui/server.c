@@ -7,16 +7,19 @@
 #include <uv.h>
 
 #include "base/json_reader.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/http/http.h"
 #include "coordinator/requests/requests.h"
 
-#define NO_COORDINATOR "no coordinator is running in this home"
+#define NO_COORDINATOR  "no coordinator is running in this home"
+#define RELEASE_POLL_MS 20
 
 struct ui {
     struct ui_config config;
     struct readers *readers;
+    struct readers *watcher; /* only for stamps, which belong to one connection */
     uv_mutex_t writing; /* offline writes would find the home locked by each other */
     struct http_backend backend;
     struct http_thread *http;
@@ -29,8 +32,7 @@ static const char *why_read_only(const struct ui *ui)
 {
     const struct where *where = &ui->config.where;
     if (ui->config.is_imported) {
-        return "this is a read-only copy without artifacts: winnow import makes a full "
-               "one";
+        return "this is a read-only copy: winnow import makes a writable one";
     }
     return where->connect == NULL && access(where->home, W_OK) != 0 && errno != ENOENT
                ? "the home is read-only"
@@ -179,6 +181,18 @@ static enum err_code download(void *ctx, const char *hash, int fd, struct err *e
     return code == ERR_OK ? look_receive(look, hash, fd, err) : code;
 }
 
+static char *stamp(void *ctx)
+{
+    const struct ui *ui = ctx;
+    struct err err = {};
+    struct reader reader;
+    char *text = nullptr;
+    if (readers_take(ui->watcher, &reader, &err) == ERR_OK) {
+        (void)readers_return(ui->watcher, reader, look_stamp(reader.look, &text, &err));
+    }
+    return text != nullptr ? text : mem_strdup("");
+}
+
 /* ---- lifecycle ---- */
 
 static enum err_code open_server(struct ui *ui, struct err *err)
@@ -204,8 +218,10 @@ enum err_code ui_start(const struct ui_config *config, struct ui **out, struct e
     struct ui *ui = mem_alloc(sizeof *ui);
     ui->config = *config;
     ui->readers = readers_create(&ui->config.where);
-    ui->backend =
-        (struct http_backend){ .call = call, .download = download, .ctx = ui };
+    ui->watcher = readers_create(&ui->config.where);
+    ui->backend = (struct http_backend){
+        .call = call, .download = download, .stamp = stamp, .ctx = ui
+    };
     int rc = uv_mutex_init(&ui->writing);
     ASSERT(rc == 0);
     /* A wrong address or an unreadable home is reported here, not on the page. */
@@ -235,10 +251,14 @@ void ui_poll(struct ui *ui)
 void ui_stop(struct ui *ui)
 {
     if (ui->http != NULL) {
+        while (!http_thread_ops.release_pages(ui->http)) {
+            clock_sleep_ms(RELEASE_POLL_MS);
+        }
         http_thread_ops.stop(ui->http);
         http_thread_ops.destroy(ui->http);
     }
     readers_destroy(ui->readers);
+    readers_destroy(ui->watcher);
     uv_mutex_destroy(&ui->writing);
     mem_free(ui);
 }

@@ -28,7 +28,7 @@ struct ui;
 
 /* Serves on threads of its own. A home that does not exist yet appears empty. */
 enum err_code
-ui_start(const struct ui_config *config, struct ui **out, struct err *err) MUST_USE;
+ui_start(const struct ui_config *config, struct ui **out, struct err *err);
 /* "HOST:PORT"; borrowed. */
 const char *ui_address(const struct ui *ui);
 /* Checks for new events, if a client listens for them. Call it regularly. */
@@ -37,11 +37,10 @@ void ui_stop(struct ui *ui);
 
 /* ---- import.c */
 
-/* Makes `entry->dir` a home with the runs of the store at `path`, without artifacts.
+/* Makes `entry->dir` a home with the runs of the store at `path` and links to
+ * their artifacts.
  * Call cache_close afterwards, also after an error. */
-enum err_code ui_import(const char *path,
-                        warn_fn *warn,
-                        struct cache_entry *entry,
-                        struct err *err) MUST_USE;
+enum err_code
+ui_import(const char *path, warn_fn *warn, struct cache_entry *entry, struct err *err);
 
 #endif

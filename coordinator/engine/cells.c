@@ -59,6 +59,7 @@ void cells_destroy(struct cells *cells)
 {
     map_str_fini(&cells->newest);
     vec_fini(&cells->all);
+    vec_fini(&cells->packing.levels);
     mem_free(cells->name);
     mem_free(cells);
 }

@@ -11,6 +11,7 @@ struct cells {
     char *name;
     VEC(struct sweep *) all; /* oldest first; never empty */
     struct map_str newest;   /* TAG_CELL → struct sweep */
+    struct packing packing;
     /* not recorded: */
     struct slot_share share;
     struct mono complete_at;    /* until then, more cells may be on their way */

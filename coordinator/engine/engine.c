@@ -68,6 +68,7 @@ static void agent_destroy(struct agent *agent)
     mem_free(agent->host);
     vec_destroy_all(&agent->gpus, place_destroy);
     mem_free(agent->quarantine_cause);
+    mem_free(agent->hold);
     mem_free(agent->key_name);
     mem_free(agent->owner);
     mem_free(agent->variables);
@@ -233,7 +234,7 @@ enum err_code
 engine_replay(struct engine *engine, const struct record *record, struct err *err)
 {
     ASSERT(!engine->started);
-    struct err own = { 0 };
+    struct err own = {};
     enum err_code code = engine_apply(engine, record, &own);
     if (code != ERR_OK) {
         set_aside(engine, record, &own);
@@ -256,7 +257,9 @@ static void on_start(struct engine *engine, struct effects *effects)
     engine->began = engine->now;
     engine->last_ticket = (uint64_t)engine->wall.ms << 20; /* none said before */
     struct record record = { .kind = REC_SESSION,
-                             .as.session.home = str_hash64(str_from(engine->home_id)) };
+                             .as.session = { .home =
+                                                 str_hash64(str_from(engine->home_id)),
+                                             .rules = SWEEP_RULES } };
     engine_emit(engine, effects, &record);
     size_t pos = 0;
     void *item = NULL;
@@ -492,7 +495,7 @@ uint64_t engine_take_run_key(struct engine *engine)
 
 bool engine_deadline(const struct engine *engine, struct mono *deadline_out)
 {
-    struct soonest soonest = { 0 };
+    struct soonest soonest = {};
     soonest_heap(&soonest, &engine->leases);
     soonest_heap(&soonest, &engine->resting);
     if (engine->waits) {
@@ -502,7 +505,7 @@ bool engine_deadline(const struct engine *engine, struct mono *deadline_out)
     if (due_ns < INT64_MAX) {
         soonest_add(&soonest, (struct mono){ due_ns });
     }
-    struct mono at = { 0 };
+    struct mono at = {};
     if (engine_next_probe(engine, &at)) {
         soonest_add(&soonest, at);
     }

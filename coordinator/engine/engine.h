@@ -21,9 +21,6 @@
 #include "core/sampler.h"
 #include "core/spec/sweep_spec.h"
 
-/* A sweep's tag: a warning that an older agent passed a value in another spelling. */
-#define TAG_OUTDATED_AGENT "winnow.outdated_agent"
-
 struct engine;
 
 struct engine_config {
@@ -44,7 +41,6 @@ void engine_destroy(struct engine *engine);
 /* Applies one stored record: state changes, no effects. Records of one home in order.
  * ERR_CORRUPT when the record does not fit what came before; the sweep is then set
  * aside (shown as failed with the cause) and the others go on. */
-MUST_USE
 enum err_code
 engine_replay(struct engine *engine, const struct record *record, struct err *err);
 
@@ -92,7 +88,6 @@ struct sweep_summary {
 };
 
 /* ERR_NOTFOUND when there is no such sweep. ref as in ev_steer.sweep. */
-MUST_USE
 enum err_code engine_find_sweep(const struct engine *engine,
                                 const char *ref,
                                 uint32_t *sweep_out,
@@ -112,7 +107,7 @@ uint64_t holder_id(const char *name);
 /* Before EV_HOLD. ERR_EXISTS: another command holds its name or one of its sweeps. */
 enum err_code engine_check_hold(const struct engine *engine,
                                 const struct ev_hold *hold,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* Before EV_START: keeps the coordinator from holding this sweep itself. */
 void engine_reserve(struct engine *engine, uint32_t sweep);
 /* 0: the coordinator itself, or none if it is on demand. */
@@ -250,7 +245,7 @@ size_t engine_attempts_live(const struct engine *engine);
 enum err_code engine_remove_begin(struct engine *engine,
                                   const char *run_id,
                                   bool with_cells,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 void engine_remove_end(struct engine *engine, bool removed);
 
 /* What is known of all trials of a sweep whose records were left out, but for some. */

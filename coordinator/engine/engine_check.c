@@ -93,7 +93,7 @@ static void check_trial(const struct engine *engine,
 
 static void check_sweep(const struct engine *engine, const struct sweep *sweep)
 {
-    struct recount recount = { 0 };
+    struct recount recount = {};
     uint32_t excluded = 0; /* of the finished trials */
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct trial *trial = sweep->trials.ptr[i];
@@ -147,7 +147,7 @@ static void check_agent(const struct engine *engine, const struct agent *agent)
     uint32_t whole = 0;
     uint32_t prefetched = 0;
     uint64_t gpus = 0;
-    uint32_t parts[GPUS_PER_AGENT_MAX] = { 0 };
+    uint32_t parts[GPUS_PER_AGENT_MAX] = {};
     uint64_t cpus = 0;
     uint64_t memory = 0;
     LIST_FOREACH (node, &agent->attempts) {
@@ -221,12 +221,13 @@ static void check_index(const struct engine *engine, const struct sweep *sweep)
     while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
         const struct agent *agent = item;
         uint64_t room = agent_room(engine, agent, sweep);
+        uint64_t emptiness = agent_emptiness(agent, sweep, room);
         bool best_struck = best != NULL && agent_is_avoided(best);
-        bool better =
-            agent_is_avoided(agent) == best_struck ? room > best_room : best_struck;
+        bool better = agent_is_avoided(agent) == best_struck ? emptiness > best_room
+                                                             : best_struck;
         if (room > 0 && (best == NULL || better)) {
             best = agent;
-            best_room = room;
+            best_room = emptiness;
         }
         all_room += room;
         slots += agent_is_usable(agent) && !agent->quarantined ? agent->slots : 0;

@@ -11,6 +11,8 @@
  * may be out of date. */
 #include "coordinator/engine/engine_model.h"
 
+#include <inttypes.h>
+
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/seeds.h"
@@ -111,13 +113,36 @@ void trial_note_files(struct engine *engine,
     keep_forward_warnings(engine, trial, notes, effects);
 }
 
+/* A save is of no use once its attempt is lost. */
+static bool may_come_late(const struct rec_note *note)
+{
+    return note->kind == NOTE_FILE && !artifact_is_for_resuming(note->name);
+}
+
+/* The number alone does not identify a report: an agent that recovers files no longer
+ * knows which numbers their attempt has used. A claim's sender is left out. */
+uint64_t report_receipt(const struct trial *trial, const struct report *report)
+{
+    uint64_t receipt = 0;
+    for (size_t i = 0; trial_has_checkpoint(trial) && i < report->notes.len; i++) {
+        const struct rec_note *note = &report->notes.notes[i];
+        if (may_come_late(note)) {
+            AUTO_FREE char *text = mem_printf(
+                "%" PRIu64 " %u %" PRIu64 " %.64s %s", receipt, report->key.attempt,
+                report->first_seq, note->value, note->name);
+            receipt = str_hash64(str_from(text));
+        }
+    }
+    return receipt;
+}
+
 void engine_take_late_files(struct engine *engine,
                             const struct trial *trial,
                             const struct report *report,
                             struct effects *effects)
 {
     uint32_t attempt = report->key.attempt;
-    if (!trial_has_checkpoint(trial) || !joined_has(trial->joined, attempt)) {
+    if (!trial_has_checkpoint(trial) || !joined_awaits(trial->joined, attempt)) {
         return;
     }
     AUTO_FREE struct rec_note *files =
@@ -128,11 +153,13 @@ void engine_take_late_files(struct engine *engine,
         const struct rec_note *one = &report->notes.notes[i];
         recovered |=
             one->kind == NOTE_TAG && strcmp(one->name, TAG_FILES_RECOVERED) == 0;
-        if (one->kind == NOTE_FILE && !artifact_is_for_resuming(one->name)) {
+        if (may_come_late(one)) {
             files[len++] = *one;
         }
     }
-    struct record record = { .key = report->key, .run_key = trial->run_key };
+    struct record record = { .key = report->key,
+                             .run_key = trial->run_key,
+                             .receipt = report_receipt(trial, report) };
     if (len > 0) {
         record.kind = REC_NOTES;
         record.as.notes = (struct rec_notes){ files, len };
@@ -142,7 +169,7 @@ void engine_take_late_files(struct engine *engine,
     if (len > 0 && trial->state == TRIAL_FAILED) {
         keep_decide(engine, trial, effects);
     }
-    if (recovered && joined_awaits(trial->joined, attempt)) {
+    if (recovered) {
         record.kind = REC_LATE_END;
         record.as.ended = (struct rec_ended){ .end = END_LOST, .files_only = true };
         engine_emit(engine, effects, &record);
@@ -156,9 +183,8 @@ void warn_of_lost_files(const struct trial *trial,
     const struct joined *joined = trial->joined;
     const struct revision *file = trial->live->revision;
     bool files_followed =
-        trial->live->agent->rules >= 10
-        && (file->spec->artifacts_len == 0
-            || project_copies(&file->spec->project, file->project != NULL));
+        file->spec->artifacts_len == 0
+        || project_copies(&file->spec->project, file->project != NULL);
     if (trial_has_checkpoint(trial) && !files_followed && ended->has_value
         && (joined->has_files || trial->sweep->spec->artifacts_len > 0)) {
         joined_print_lost_files(joined, cause);

@@ -23,8 +23,11 @@ void trial_note_files(struct engine *engine,
                       const struct trial *trial,
                       const struct rec_notes *notes,
                       struct effects *effects);
-/* Stores the files that a lost attempt reports late, if the trial's history still
- * includes that attempt. They never replace the files of a later attempt. */
+/* For the record of the report's files; see `struct record`. */
+uint64_t report_receipt(const struct trial *trial, const struct report *report);
+/* Stores the files that a lost attempt reports before its end arrives, if the trial's
+ * history still includes that attempt. They never replace the files of a later attempt.
+ */
 void engine_take_late_files(struct engine *engine,
                             const struct trial *trial,
                             const struct report *report,

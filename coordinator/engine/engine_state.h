@@ -12,8 +12,9 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "coordinator/engine/agents/blame.h"
+#include "coordinator/engine/curves/joined.h"
 #include "coordinator/engine/engine.h"
-#include "coordinator/engine/trials/joined.h"
+#include "coordinator/engine/schedule/packing.h"
 #include "coordinator/pool/pool.h"
 #include "core/fair_share.h"
 #include "core/open_trials.h"
@@ -75,6 +76,7 @@ struct attempt {
     uint64_t node_ends; /* of its node when it started */
     bool started;
     bool suspect;         /* lease over: its trial is queued again */
+    bool runs_alone;      /* it began so, during OVERLAP_CHECKING */
     bool prefetch;        /* waits at the agent for one of its sweep to end */
     bool follows_failure; /* its agent was failing when it was assigned */
     bool fresh;           /* starts with an empty checkpoint directory */
@@ -96,10 +98,12 @@ struct attempt {
     int64_t first_report_ms,
         last_report_ms; /* of the objective, by its agent's clock */
     struct advice advice;
-    struct reducer seen;  /* of the objective … */
-    struct reducer *more; /* … and of what else the sweep gathers; owned */
+    struct packing *packing; /* whose level it counts for; NULL: none */
+    struct reducer seen;     /* of the objective … */
+    struct reducer *more;    /* … and of what else the sweep gathers; owned */
     struct list_node agent_node;
     /* not recorded: */
+    struct pace pace;
     uint64_t limits_sent;  /* digest of the limits pushed last */
     struct mono since;     /* it was given out then; 0: before the coordinator began */
     int64_t told_clock_ms; /* of its sweep, then */
@@ -125,11 +129,12 @@ struct tally {
     uint32_t times;
 };
 
-/* The GPUs that a trial gets after it ran out of their memory; see gpu_wait.c. */
+/* The GPUs that a trial gets after it failed because of others; see gpu_wait.c. */
 enum gpu_need {
     GPU_ANY,
-    GPU_WHOLE, /* without other trials */
-    GPU_FREE   /* without other people's processes either */
+    GPU_WHOLE,  /* without other trials */
+    GPU_FREE,   /* without other people's processes either */
+    GPU_LARGEST /* whole, and as large as any that it can get */
 };
 #define GPU_WAIT_MINUTES 60
 
@@ -138,7 +143,8 @@ struct job_ends {
     uint32_t job;  /* the newest, until it is counted … */
     uint64_t boot; /* … and its agent, since a job may be requeued */
     uint32_t ooms;
-    int64_t top_step; /* of the last lost attempt */
+    const struct agent *held_on; /* whose job was the last to be held; may be nullptr */
+    int64_t top_step;            /* of the last lost attempt */
     bool may_have_saved, is_fatal;
 };
 
@@ -287,6 +293,7 @@ struct trial {
     bool cut_by_stop;   /* it was cancelled because its sweep was stopped */
     bool excluded;      /* a user said that its result is to be ignored … */
     bool was_excluded;  /* … now or at any time before */
+    bool unvalidated;   /* the value of its own run is of a training curve */
     uint8_t blame;      /* enum blame of its last failure */
     uint8_t moves;      /* to another place */
     uint8_t gpu_waits;  /* times that it was requeued for a GPU of its own */
@@ -406,6 +413,13 @@ struct slot_share {
     uint32_t needs;   /* … this index in engine.needs */
 };
 
+/* Whether trials may overlap in the project directory; see trials/in_place.c. */
+enum overlap {
+    OVERLAP_ALLOWED,
+    OVERLAP_CHECKING, /* a trial runs alone to find out */
+    OVERLAP_FORBIDDEN
+};
+
 /* Why a sweep with too many failures has not paused yet. */
 enum pause_state {
     PAUSE_NOT_DUE,
@@ -424,7 +438,7 @@ enum open_warning {
 struct sweep {
     uint32_t key;
     struct user *user; /* the submitter */
-    uint32_t rules;    /* SWEEP_RULES when it began */
+    uint32_t rules;    /* see core/stored_rules.h */
     struct run_id run_id;
     uint64_t run_key;
     char *directory;
@@ -470,6 +484,7 @@ struct sweep {
     uint32_t retried_queued;            /* … and queued */
     uint32_t ended_since, failed_since; /* trials that ended since it was resumed */
     uint32_t too_large_since;           /* those that failed for lack of GPU memory */
+    enum overlap overlap;               /* in a matrix only in the first cell */
     int64_t created_ms;
     int64_t code_changed_ms;             /* TAG_PROJECT_CHANGED_AT; 0: never */
     const struct agent *succeeded_at[2]; /* the last two agents where it did */
@@ -483,12 +498,14 @@ struct sweep {
     struct knowledge *known;  /* in the newest space */
     struct stopping stopping;
     struct durations durations;
+    struct packing packing;   /* unless it is a cell; see sweep_packing */
     struct map_str names;     /* metric names reported so far, bounded */
     struct map_u64 earlier;   /* trial << 32 | attempt → struct agent, except for each
                                  trial's newest attempt */
     struct map_str asked;     /* parameters as trials asked for them → struct space */
     bool has_learned;         /* its open space has grown … */
     uint32_t widenings;       /* … in so many revisions without a new name */
+    bool has_validated;       /* a run has had a validation or test value */
     int64_t elapsed_ms;       /* time running, up to running_since */
     int64_t running_since_ms; /* wall clock; 0: not running */
     struct {
@@ -497,29 +514,29 @@ struct sweep {
         char *cause;    /* the outcome as a message; NULL: unknown */
     } model;            /* see engine_model.c */
     /* not recorded: */
-    uint32_t moves_waiting;  /* failed trials that wait for a second node */
-    bool has_moved_seeds;    /* see run_seed_has_moved */
-    bool has_failed_repeats; /* see engine_conclude_trials */
-    enum pause_state pause;  /* see engine_check_failures */
-    bool has_told_clock;     /* a client of ask-tell keeps the time … */
-    int64_t told_clock_ms;   /* … and has used this much */
-    bool registering;        /* FX_REGISTER is out */
-    struct knowledge *lent;  /* what FX_SUGGEST reads since `known` was rebuilt */
-    bool suggesting;         /* FX_SUGGEST is out, the history is frozen */
-    bool exhausted;          /* the sampler has no more points */
-    double best_notified;    /* value of the best trial announced so far */
-    uint32_t stops_sent;     /* bit for each stop_reason sent to all its attempts */
-    bool idle_gpus_warned;   /* its trials leave a job's GPUs idle */
-    bool restart_warned;     /* a trial was trained again from the start */
-    bool saves_in_home;      /* is_in_home of the newest rec_started */
-    bool busy_gpu_warned;    /* a trial runs on a GPU that others use */
-    bool gpu_wait_warned;    /* a trial waits for a free one */
-    bool unkept_warned;     /* an outdated agent discards the files of working copies */
-    unsigned file_warnings; /* bits of those that became its tags, see kept_files.c */
-    bool has_size_forecast; /* of its files; in a matrix only in the first cell */
+    uint32_t moves_waiting;   /* failed trials that wait for a second node */
+    bool has_failed_repeats;  /* see engine_conclude_trials */
+    enum pause_state pause;   /* see engine_check_failures */
+    bool has_told_clock;      /* a client of ask-tell keeps the time … */
+    int64_t told_clock_ms;    /* … and has used this much */
+    bool registering;         /* FX_REGISTER is out */
+    struct knowledge *lent;   /* what FX_SUGGEST reads since `known` was rebuilt */
+    bool suggesting;          /* FX_SUGGEST is out, the history is frozen */
+    bool exhausted;           /* the sampler has no more points */
+    double best_notified;     /* value of the best trial announced so far */
+    uint32_t stops_sent;      /* bit for each stop_reason sent to all its attempts */
+    bool idle_gpus_warned;    /* its trials leave a job's GPUs idle */
+    bool restart_warned;      /* a trial was trained again from the start */
+    bool validation_reviewed; /* of all trials, since has_validated */
+    bool validation_warned;   /* a trial was excluded for lack of it */
+    bool saves_in_home;       /* is_in_home of the newest rec_started */
+    bool busy_gpu_warned;     /* a trial runs on a GPU that others use */
+    bool gpu_wait_warned;     /* a trial waits for a free one */
+    unsigned file_warnings;   /* bits of those that became its tags, see kept_files.c */
+    bool writes_files;        /* a trial has TAG_FILES_WRITTEN */
+    bool has_size_forecast;   /* of its files; in a matrix only in the first cell */
     bool writes_to_home_disk; /* its trials do */
     uint64_t refused_run;     /* named in the last warning about refused files */
-    bool spelling_warned;     /* an outdated agent has respelled a value */
     unsigned open_warned;     /* bits 1 << enum open_warning */
     uint64_t holder;          /* holds.c: who held it last; 0: not named */
     bool is_adopted;          /* … only because it was there: others may take it */
@@ -584,7 +601,6 @@ struct agent {
     bool leaving;                       /* it is shutting down: gets nothing more */
     bool has_left;                      /* it said goodbye, with its saves sent */
     bool confined;                      /* see struct msg_hello */
-    uint32_t rules;                     /* the newest SWEEP_RULES that it knows */
     char *key_name, *owner, *variables; /* user, owner and variables of the hello */
     uint64_t holder, group;             /* as in struct sweep */
     uint32_t only_sweep; /* works on demand for this sweep only; 0: an ordinary agent */
@@ -592,7 +608,8 @@ struct agent {
     uint32_t job;        /* of a pool, that it runs in; 0: none */
     bool in_job;         /* of a pool, or any other batch job */
 
-    uint32_t interrupted_job, oom_job; /* see job_end.c */
+    uint32_t interrupted_job, oom_job, held_job; /* see job_end.c */
+    char *hold;                                  /* "its job was held: …" */
 
     int64_t job_ms; /* that trials could run when it started; 0: no time limit … */
     struct mono deadline; /* … and when they are stopped */
@@ -605,6 +622,7 @@ struct agent {
     uint32_t used_whole; /* attempts that leave nothing to others: 0 or 1 */
     uint64_t used_memory, used_gpus;
     uint32_t used_gpu_parts[GPUS_PER_AGENT_MAX]; /* of each device, see gpu_share.h */
+    const struct packing *packings[GPUS_PER_AGENT_MAX]; /* of used devices' attempts */
     struct gpu_load gpu_load;
     bool uses_busy_gpus;
     uint64_t gpus_failing;  /* trials keep failing there, and none has succeeded */
@@ -632,11 +650,12 @@ struct sweep_snapshot {
 
 /* A group of sweeps with the same resource needs, and the free capacity for them. */
 struct needs {
-    struct resources next, all; /* of the next trial, of the newest file */
-    bool runs;                  /* there is a command */
-    const struct user *user;    /* NULL: users have no limit */
-    const struct cells *matrix; /* whose cells they are; NULL: they are no cells */
-    uint64_t group;             /* of those cells */
+    struct resources next, all;    /* of the next trial, of the newest file */
+    bool runs;                     /* there is a command */
+    const struct user *user;       /* NULL: users have no limit */
+    const struct cells *matrix;    /* whose cells they are; NULL: they are no cells */
+    uint64_t group;                /* of those cells */
+    const struct packing *packing; /* on which their room depends; may be NULL */
     int32_t priority;
     uint32_t pace_s;        /* fair_share_pace_s: how long trials take, about */
     struct fair_queue line; /* those that wait for a slot */

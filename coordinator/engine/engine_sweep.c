@@ -32,6 +32,7 @@
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/engine_project.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/in_place.h"
 #include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/internal_sweep.h"
@@ -114,7 +115,7 @@ int64_t sweep_elapsed_ms(const struct engine *engine, const struct sweep *sweep)
 {
     int64_t running =
         sweep->running_since_ms > 0 ? engine->wall.ms - sweep->running_since_ms : 0;
-    return sweep->elapsed_ms + (running > 0 ? running : 0);
+    return sweep->elapsed_ms + (MAX_OF(running, 0));
 }
 
 static bool target_reached(const struct sweep *sweep, const struct budget *budget)
@@ -129,7 +130,7 @@ static bool time_used_up(const struct engine *engine,
                          const struct budget *budget)
 {
     return budget->time_ms > 0
-           && max_i64(sweep_elapsed_ms(engine, sweep), sweep->told_clock_ms)
+           && MAX_OF(sweep_elapsed_ms(engine, sweep), sweep->told_clock_ms)
                   >= budget->time_ms;
 }
 
@@ -334,7 +335,7 @@ cancel_outside(struct engine *engine, struct list *list, struct effects *effects
 /* What waits at an agent takes over a place there, so the number would stay. */
 static bool above_parallel(const struct engine *engine, const struct sweep *sweep)
 {
-    uint32_t parallel = sweep->spec->run.parallel;
+    uint32_t parallel = sweep_parallel(sweep);
     return (parallel > 0 && sweep->occupying > parallel)
            || user_is_above(engine, sweep->user);
 }
@@ -363,13 +364,13 @@ reconcile_running(struct engine *engine, struct sweep *sweep, struct effects *ef
         || sweep->queue.len + sweep->held.len > 0) {
         return;
     }
+    AUTO_FREE char *failure =
+        end == SWEEP_END_TRIED ? population_failure(sweep) : nullptr;
     if (sweep->spec->once && sweep->counts[TRIAL_FINISHED] == 0) {
         engine_set_sweep_state(engine, sweep, SWEEP_FAILED,
                                "its command did not finish", effects);
-    } else if (sweep->spec->population != NULL && end == SWEEP_END_TRIED
-               && sweep->counts[TRIAL_FINISHED] == 0) {
-        engine_set_sweep_state(engine, sweep, SWEEP_FAILED,
-                               "no member of its population is left", effects);
+    } else if (failure != nullptr) {
+        engine_set_sweep_state(engine, sweep, SWEEP_FAILED, failure, effects);
     } else {
         AUTO_FREE char *cause = cause_of(sweep, end);
         set_state(engine, sweep,
@@ -454,7 +455,7 @@ static bool fails_too_often(const struct sweep *sweep, uint32_t failed, uint32_t
     const struct budget *budget = &sweep->spec->budget;
     bool from_the_start = budget->failures_first > 0 && failed == ended
                           && failed >= budget->failures_first;
-    uint64_t offset = min_u64(sweep->too_large_since, ended - failed);
+    uint64_t offset = MIN_OF(sweep->too_large_since, ended - failed);
     return from_the_start
            || (ended >= FAILURES_SHARE_FROM
                && (double)failed - (double)offset
@@ -491,7 +492,7 @@ void engine_check_failures(struct engine *engine,
 {
     uint32_t failed = sweep->failed_since;
     uint32_t ended = sweep->ended_since;
-    uint32_t moving = sweep->moves_waiting < failed ? sweep->moves_waiting : failed;
+    uint32_t moving = MIN_OF(sweep->moves_waiting, failed);
     bool is_due =
         sweep->state == SWEEP_RUNNING && fails_too_often(sweep, failed, ended);
     sweep->pause = is_due ? PAUSE_DEFERRED : PAUSE_NOT_DUE;
@@ -640,8 +641,8 @@ static void stop_trials(struct engine *engine,
                         struct effects *effects)
 {
     const struct ev_steer *steer = &event->as.steer;
-    AUTO_VEC struct trial_list trials = { 0 };
-    struct err err = { 0 };
+    AUTO_VEC struct trial_list trials = {};
+    struct err err = {};
     size_t open = 0;
     if (trials_select(sweep, &steer->trials, &trials, &err) != ERR_OK) {
         engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
@@ -671,7 +672,7 @@ void engine_on_steer(struct engine *engine,
                      struct effects *effects)
 {
     const struct ev_steer *steer = &event->as.steer;
-    struct err err = { 0 };
+    struct err err = {};
     struct sweep *sweep = engine_sweep_by_ref(engine, NULL, steer->sweep, &err);
     if (sweep == NULL) {
         engine_reply(effects, event->token, err.code, mem_strdup(err.msg));

@@ -155,7 +155,7 @@ static const char *nearest_name(const struct engine *engine,
                                 const struct sweep_scope *scope,
                                 const char *ref)
 {
-    AUTO_VEC VEC(const char *) names = { 0 };
+    AUTO_VEC VEC(const char *) names = {};
     size_t pos = 0;
     vec_push(&names, "last");
     for (struct sweep *sweep = NULL;
@@ -185,13 +185,15 @@ struct sweep *engine_sweep_by_ref(const struct engine *engine,
     }
     const char *nearest = nearest_name(engine, scope, ref);
     if (found > 1) {
-        err_set(err, ERR_NOTFOUND,
-                "'%s' is ambiguous: it matches %zu sweeps; use more digits of the id",
-                ref, found);
+        (void)err_set(
+            err, ERR_NOTFOUND,
+            "'%s' is ambiguous: it matches %zu sweeps; use more digits of the id", ref,
+            found);
     } else if (nearest != NULL) {
-        err_set(err, ERR_NOTFOUND, "no sweep '%s', did you mean '%s'?", ref, nearest);
+        (void)err_set(err, ERR_NOTFOUND, "no sweep '%s', did you mean '%s'?", ref,
+                      nearest);
     } else {
-        err_set(err, ERR_NOTFOUND, "no sweep '%s'", ref);
+        (void)err_set(err, ERR_NOTFOUND, "no sweep '%s'", ref);
     }
     return NULL;
 }
@@ -211,7 +213,7 @@ static enum err_code check_one_owner(const struct engine *engine,
                                      const char *name,
                                      struct err *err)
 {
-    AUTO_VEC VEC(const void *) named = { 0 };
+    AUTO_VEC VEC(const void *) named = {};
     AUTO_STRBUF struct strbuf list = STRBUF_INIT(CANDIDATES_BYTES);
     bool is_ambiguous = false;
     size_t pos = 0;

@@ -36,6 +36,6 @@ enum err_code engine_find_sweep_in(const struct engine *engine,
                                    const char *ref,
                                    uint32_t *sweep_out,
                                    const char **owner_out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 #endif

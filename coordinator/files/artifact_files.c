@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "base/sys/dir.h"
@@ -192,8 +193,7 @@ uint64_t artifact_files_room(const char *home)
     }
     uint64_t total = (uint64_t)disk.f_blocks * disk.f_frsize;
     uint64_t free = (uint64_t)disk.f_bavail * disk.f_frsize;
-    uint64_t spare =
-        total / SPARE_PART < SPARE_BYTES ? total / SPARE_PART : SPARE_BYTES;
+    uint64_t spare = MIN_OF(total / SPARE_PART, SPARE_BYTES);
     return free > spare ? free - spare : 0;
 }
 
@@ -209,7 +209,7 @@ enum err_code artifact_files_fit_quota(const char *home,
                                        uint64_t bytes,
                                        struct err *err)
 {
-    const struct blob_hashes none = { .items = { 0 } };
+    const struct blob_hashes none = { .items = {} };
     char text[NUM_TEXT_SIZE];
     if (quota == 0 || artifact_files_tidy(home, NULL, &none) + bytes <= quota) {
         return ERR_OK;

@@ -43,7 +43,7 @@ uint64_t artifact_files_tidy(const char *home,
 enum err_code artifact_files_rename(const char *dir,
                                     const char *path,
                                     const struct blob_hash *hash,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* The whole file is kept: here, or in the home's bucket. */
 bool artifact_files_have(const char *home, const struct blob_hash *hash);
@@ -61,14 +61,13 @@ void artifact_files_refuse(const char *dir,
 /* The disk's free bytes, without those that are reserved for the database. */
 uint64_t artifact_files_room(const char *home);
 /* ERR_FULL unless so many fit there. */
-enum err_code
-artifact_files_fit(const char *home, uint64_t bytes, struct err *err) MUST_USE;
+enum err_code artifact_files_fit(const char *home, uint64_t bytes, struct err *err);
 
 /* ERR_FULL unless so many more bytes fit the quota (0: none). Counts the directory. */
 enum err_code artifact_files_fit_quota(const char *home,
                                        uint64_t quota,
                                        uint64_t bytes,
-                                       struct err *err) MUST_USE;
+                                       struct err *err);
 
 /* The verb of clients that is answered with the bytes themselves. */
 #define ARTIFACT_READ_VERB "artifact_bytes"
@@ -80,14 +79,13 @@ struct artifact_piece {
     size_t limit;
 };
 /* {"hash", "offset", "limit"?} */
-enum err_code artifact_piece_parse(const json_t *args,
-                                   struct artifact_piece *out,
-                                   struct err *err) MUST_USE;
+enum err_code
+artifact_piece_parse(const json_t *args, struct artifact_piece *out, struct err *err);
 /* Appends up to `limit` bytes of the file from offset on; none: it ends there.
  * ERR_NOTFOUND: its bytes are not here. */
 enum err_code artifact_read(const char *home,
                             const struct artifact_piece *piece,
                             struct strbuf *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

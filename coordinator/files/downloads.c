@@ -21,6 +21,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 #include "base/sys/read_at.h"
 #include "coordinator/files/artifact_files.h"
@@ -137,7 +138,7 @@ static enum err_code piece_read(const struct question *question,
 static void on_read(uv_work_t *work)
 {
     struct question *question = container_of(work, struct question, work);
-    struct err err = { 0 };
+    struct err err = {};
     struct msg_blob_data piece = { .hash = question->hash.hex,
                                    .offset = question->offset };
     if (piece_read(question, &piece, &err) != ERR_OK) {
@@ -188,9 +189,8 @@ static void read_next(struct downloads *downloads)
     }
 }
 
-static void on_done(uv_work_t *work, int status)
+static void on_done(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct question *question = container_of(work, struct question, work);
     struct downloads *downloads = question->owner;
     struct asker *asker = map_u64_get(&downloads->askers, question->peer);
@@ -269,8 +269,7 @@ void downloads_ask(struct downloads *downloads,
     question->hash = *hash;
     question->offset = offset;
     question->verify = offset == 0 && starts_over(downloads, peer, hash);
-    question->bytes_max =
-        bytes_max < DOWNLOAD_PIECE_MAX ? bytes_max : DOWNLOAD_PIECE_MAX;
+    question->bytes_max = MIN_OF(bytes_max, DOWNLOAD_PIECE_MAX);
     list_add_tail(&asker->questions, &question->node);
     if (!asker->reading && !list_node_is_linked(&asker->turn)) {
         list_add_tail(&downloads->turns, &asker->turn);

@@ -95,12 +95,16 @@ char *receipts_dir(const struct home_caller *caller, const char *dir) MUST_USE;
 
 /* Whether the caller needs no receipt, or has one. */
 bool receipts_have(const struct home_caller *caller, const struct blob_hash *hash);
+/* As store_package_is_withheld; also true if the store cannot be read. */
+bool package_is_withheld(const struct home_caller *caller, const char *name);
+/* The error for such a package. */
+enum err_code package_refuse(struct err *err);
 /* Also true if something readable has the hash, which takes a query. */
 bool receipts_allow(const struct home_caller *caller, const struct blob_hash *hash);
 
 enum err_code receipts_add(const struct home_caller *caller,
                            const struct blob_hash *hash,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* ---- s3_read.c: reads chunks of files that may be in the home's bucket, on dedicated
  * threads. All functions but s3_read run on the loop's thread. */
@@ -128,7 +132,7 @@ bool s3_reads_add(struct s3_reads *reads,
 enum err_code s3_read(struct bucket_source *source,
                       const struct artifact_piece *piece,
                       struct strbuf *out,
-                      struct err *err) MUST_USE;
+                      struct err *err);
 
 /* Drops what waits. Running ones end, without `done`; then it is freed, and closed (may
  * be NULL) is called from the loop. */

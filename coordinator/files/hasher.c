@@ -83,15 +83,15 @@ static void run_hash(uv_work_t *work)
     }
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0) {
-        err_set_errno(&self->err, errno, "cannot open '%s'", path);
+        (void)err_set_errno(&self->err, errno, "cannot open '%s'", path);
         return;
     }
 
     struct blob_sum *sum = blob_sum_create();
     if (read_file(self, fd, sum) == ERR_OK && file != NULL
         && self->bytes_read != file->size) {
-        err_set(&self->err, ERR_CORRUPT,
-                "a file has changed its size since the trial ended");
+        (void)err_set(&self->err, ERR_CORRUPT,
+                      "a file has changed its size since the trial ended");
     }
     blob_sum_end(sum, &self->hash);
     blob_sum_destroy(sum);
@@ -136,7 +136,7 @@ static void start_next(struct hasher *self)
         vec_remove_at(&self->queue, 0);
         self->bytes_read = 0;
         self->files = (struct ev_files){ .run = 0 };
-        self->err = (struct err){ 0 };
+        self->err = (struct err){};
         start_work(self, run_hash);
     }
 }
@@ -154,23 +154,21 @@ static void finish_file(struct hasher *self)
     start_next(self);
 }
 
-static void on_committed(void *ctx, uint64_t id, struct track_op *op)
+static void on_committed(void *ctx, uint64_t, struct track_op *op)
 {
-    UNUSED(id);
     struct coordinator *c = ctx;
     struct hasher *self = c->phase <= PHASE_FLUSH ? c->hasher : NULL;
     if (self != NULL && op->code == ERR_OK) {
         start_work(self, run_rename);
     } else if (self != NULL) {
-        err_set(&self->err, ERR_IO, "%s", text_or(op->text, err_text(op->code)));
+        (void)err_set(&self->err, ERR_IO, "%s", text_or(op->text, err_text(op->code)));
         finish_file(self);
     }
     track_op_destroy(op);
 }
 
-static void on_work_done(uv_work_t *work, int status)
+static void on_work_done(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct hasher *self = work->data;
     struct coordinator *c = self->c;
     c->works--;

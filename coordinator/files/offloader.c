@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <uv.h>
 
+#include "base/minmax.h"
 #include "coordinator/thread_pool.h"
 #include "store/s3/s3.h"
 
@@ -58,17 +59,16 @@ static void on_stalled(void *ctx, const char *message)
     struct shard *shard = ctx;
     const char *home = shard->owner->config.home;
     if (shard->stall.code == ERR_OK) {
-        err_set(&shard->stall, ERR_TIMEOUT, "%s", message);
+        (void)err_set(&shard->stall, ERR_TIMEOUT, "%s", message);
         shard->stall_waiting = uploader_pending(home, shard->uploader.shard);
     }
     bucket_set_last_error(home, message);
     atomic_store(&shard->stalled, true);
 }
 
-static void on_moved(void *ctx, uint64_t bytes)
+static void on_moved(void *ctx, uint64_t)
 {
     struct shard *shard = ctx;
-    UNUSED(bytes);
     atomic_store(&shard->stalled, false);
 }
 
@@ -154,8 +154,7 @@ static void on_done(struct thread_pool_job *job)
         next_ms = shard->kicked ? RETRY_MS : POLL_MS;
     } else {
         shard->pause_ms = shard->pause_ms == 0 ? PAUSE_MS : 2 * shard->pause_ms;
-        shard->pause_ms =
-            shard->pause_ms < PAUSE_MS_MAX ? shard->pause_ms : PAUSE_MS_MAX;
+        shard->pause_ms = MIN_OF(shard->pause_ms, PAUSE_MS_MAX);
         next_ms =
             shard->kicked && !shard->uploader.blocked ? RETRY_MS : shard->pause_ms;
     }

@@ -112,7 +112,7 @@ package_collect(const char *home, bool dry_run, json_t **answer_out, struct err 
                                           .reader = reader,
                                           .dry_run = dry_run,
                                           .before_ms = collection.now_ms - YOUNG_MS };
-        artifact_files_tidy(home, &gc, &(struct blob_hashes){ .items = { 0 } });
+        artifact_files_tidy(home, &gc, &(struct blob_hashes){ .items = {} });
         AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
         AUTO_FREE char *artifacts = artifact_files_dir(home);
         look_through(&collection, blobs);

@@ -221,7 +221,7 @@ static enum err_code share_file(const char *dir,
                                 const struct blob_hash *hash,
                                 struct err *err)
 {
-    struct err failure = { 0 };
+    struct err failure = {};
     return blob_keep_file(dir, path, hash, &failure) == ERR_OK
                    || blob_size(dir, hash, NULL, NULL) == ERR_OK
                ? ERR_OK

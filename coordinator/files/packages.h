@@ -29,7 +29,7 @@ enum err_code package_put(const char *home,
                           const json_t *args,
                           struct str piece,
                           struct strbuf *out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* The same for a file that some run or logged model has by then: one that none has is
  * removed at any time. */
@@ -40,7 +40,7 @@ enum err_code artifact_put(const char *home,
                            const json_t *args,
                            struct str piece,
                            struct strbuf *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* One of the two verbs above for a client, who may have to upload bytes that the home
  * already has: see receipts.c. */
@@ -49,7 +49,7 @@ enum err_code package_put_as(const struct home_caller *caller,
                              const json_t *args,
                              struct str piece,
                              struct strbuf *out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* The verb of clients for it, with {"dry_run"?}. */
 #define PACKAGE_COLLECT_VERB "gc"
@@ -57,9 +57,7 @@ enum err_code package_put_as(const struct home_caller *caller,
 /* Removes unreferenced packages and artifacts, unless they came or were asked for in
  * the last hour. Gives {"files", "bytes"}, of dry_run what would go. The caller sees to
  * it that nobody else writes the home. */
-enum err_code package_collect(const char *home,
-                              bool dry_run,
-                              json_t **answer_out,
-                              struct err *err) MUST_USE;
+enum err_code
+package_collect(const char *home, bool dry_run, json_t **answer_out, struct err *err);
 
 #endif

@@ -23,9 +23,42 @@ static char *own_dir(const struct home_caller *caller)
     return receipts_dir(caller, blobs);
 }
 
+bool package_is_withheld(const struct home_caller *caller, const char *name)
+{
+    const struct policy_target home = { .scope = SCOPE_HOME };
+    struct store_reader *reader = nullptr;
+    bool is_withheld = true;
+    if (policy_may(caller->policy, caller->who, MAY_OPERATE, home)) {
+        return false;
+    }
+    if (store_reader_open_as(caller->home, false, &reader, nullptr) != ERR_OK) {
+        return true;
+    }
+    store_reader_set_caller(reader, caller->policy, caller->who);
+    enum err_code code = store_package_is_withheld(reader, name, &is_withheld, nullptr);
+    store_reader_close(reader);
+    return code != ERR_OK || is_withheld;
+}
+
+enum err_code package_refuse(struct err *err)
+{
+    return err_set(
+        err, ERR_DENIED,
+        "the sweep's project has private files or a config file that you may "
+        "not read; ask its owner for a copy");
+}
+
+/* Most hashes are those of artifacts, and need no query. */
+static bool is_withheld(const struct home_caller *caller, const struct blob_hash *hash)
+{
+    AUTO_FREE char *blobs = fsx_path_join(caller->home, BLOB_FOLDER);
+    return blob_size(blobs, hash, nullptr, nullptr) == ERR_OK
+           && package_is_withheld(caller, hash->hex);
+}
+
 bool receipts_have(const struct home_caller *caller, const struct blob_hash *hash)
 {
-    if (policy_reads_all(caller->policy, caller->who)) {
+    if (policy_reads_all(caller->policy, caller->who) && !is_withheld(caller, hash)) {
         return true;
     }
     AUTO_FREE char *dir = own_dir(caller);
@@ -46,7 +79,7 @@ bool receipts_allow(const struct home_caller *caller, const struct blob_hash *ha
     store_reader_set_caller(reader, caller->policy, caller->who);
     enum err_code code = store_hash_is_visible(reader, hash->hex, &visible, NULL);
     store_reader_close(reader);
-    return code == ERR_OK && visible;
+    return code == ERR_OK && visible && !is_withheld(caller, hash);
 }
 
 enum err_code receipts_add(const struct home_caller *caller,

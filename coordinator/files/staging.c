@@ -111,7 +111,7 @@ static void scan_fini(struct scan *scan)
 
 static void order_uploads(struct staging *self)
 {
-    trial_uploads order = { 0 };
+    trial_uploads order = {};
     for (size_t i = 0; i < self->last.files.len; i++) {
         const struct pending_file *file = &self->last.files.ptr[i];
         if (file->is_in_home || file->arrived >= file->offer.size) {
@@ -155,9 +155,8 @@ bool staging_defers(void *coordinator, const struct upload_offer *offer)
 
 static void on_timer(uv_timer_t *timer);
 
-static void on_scanned(uv_work_t *work, int status)
+static void on_scanned(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct staging *self = work->data;
     struct coordinator *c = self->c;
     bool has_changed = self->scanned != self->scanning;

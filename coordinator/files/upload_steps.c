@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/owned.h"
 #include "base/sys/fsx.h"
@@ -71,19 +72,19 @@ static uint64_t find_shortage(const struct upload *upload,
     uint64_t disk =
         is_in_home ? UINT64_MAX
                    : artifact_files_room(home) + staged_arrived(home, upload->hash.hex);
-    uint64_t room = quota < disk ? quota : disk;
+    uint64_t room = MIN_OF(quota, disk);
     uint64_t needed = upload->size;
     if (file != NULL && hash_is_provisional(file->hash) && !drains && room != UINT64_MAX
         && staged_measure(*upload->reader, file->run, false).staged > room) {
         uint64_t absent = staged_measure(*upload->reader, file->run, true).absent;
-        needed = absent > needed ? absent : needed;
+        needed = MAX_OF(absent, needed);
     }
     if (needed > quota) {
         char text[NUM_TEXT_SIZE];
         (void)num_format_size_bytes(upload->room.quota_bytes, text);
-        err_set(err, ERR_FULL, "the quota of %s for artifacts is used up", text);
+        (void)err_set(err, ERR_FULL, "the quota of %s for artifacts is used up", text);
     } else if (needed > disk) {
-        err_set(err, ERR_FULL, NO_ARTIFACT_SPACE);
+        (void)err_set(err, ERR_FULL, NO_ARTIFACT_SPACE);
     }
     return needed > room ? needed - room : 0;
 }
@@ -146,7 +147,8 @@ static enum err_code admit_file(struct upload *upload, struct err *err)
     bool is_in_home = is_staged && lstat(path, &status) == 0 && S_ISREG(status.st_mode);
     if (is_staged
         && (is_in_home ? (uint64_t)status.st_size : upload->size) != file->size) {
-        err_set(err, ERR_STATE, "a file was changed or removed after its trial ended");
+        (void)err_set(err, ERR_STATE,
+                      "a file was changed or removed after its trial ended");
         upload->outcome.unwanted = upload->size == 0;
         return upload->outcome.unwanted ? ERR_OK : refuse_file(upload, file, err);
     }

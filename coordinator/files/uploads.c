@@ -433,7 +433,7 @@ static void upload_start(struct upload *upload)
         prepare_open(upload);
     } else if (upload->step == STEP_WRITE) {
         upload->writing = upload->pieces;
-        upload->pieces = (struct pieces){ 0 };
+        upload->pieces = (struct pieces){};
     }
     int rc = uv_queue_work(upload->config->loop, &upload->work, upload_run, upload_ran);
     ASSERT(rc == 0);
@@ -473,9 +473,8 @@ static void turn_end(struct uploads *uploads, struct upload *upload)
     }
 }
 
-static void upload_ran(uv_work_t *work, int status)
+static void upload_ran(uv_work_t *work, int)
 {
-    UNUSED(status);
     struct upload *upload = container_of(work, struct upload, work);
     struct uploads *uploads = upload->owner;
     const struct outcome outcome = upload->outcome;

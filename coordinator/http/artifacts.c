@@ -180,13 +180,9 @@ void artifacts_send(struct http_thread *http,
     http_thread_read(http, id, op_of(auth_principal(http, request), finds, fields));
 }
 
-static void send_list(void *ctx,
-                      struct http_thread *http,
-                      uint64_t id,
-                      enum err_code code,
-                      const char *text)
+static void send_list(
+    void *, struct http_thread *http, uint64_t id, enum err_code code, const char *text)
 {
-    UNUSED(ctx);
     if (http != NULL && code != ERR_OK) {
         http_thread_answer_err(http, id, code, text);
     } else if (http != NULL) {
@@ -220,11 +216,10 @@ static void place_run(uv_work_t *work)
     }
 }
 
-static void place_done(uv_work_t *work, int status)
+static void place_done(uv_work_t *work, int)
 {
     struct transfer *transfer = container_of(work, struct transfer, work);
     struct http_thread *http = transfer->http;
-    UNUSED(status);
     transfer_release_quota(transfer, transfer->code == ERR_OK);
     if (!http->stopping && transfer->code == ERR_OK) {
         http_thread_answer_text(http, transfer->id, 200, NULL, "{}");
@@ -314,12 +309,11 @@ static enum err_code take_room(struct transfer *transfer, bool *again_out)
                    "the quota of %s for artifacts is used up", quota);
 }
 
-static void hash_done(uv_work_t *work, int status)
+static void hash_done(uv_work_t *work, int)
 {
     struct transfer *transfer = container_of(work, struct transfer, work);
     struct http_thread *http = transfer->http;
     bool again = false;
-    UNUSED(status);
     if (transfer->counted) {
         quota_count_end(&http->room.quota, &transfer->count, transfer->used_bytes);
         http->room.counted_at = clock_mono();
@@ -376,7 +370,7 @@ void artifacts_begin(struct http_thread *http,
                      struct http_request *request,
                      struct http_body_plan *plan)
 {
-    struct err err = { 0 };
+    struct err err = {};
     const char *said = http_request_header(request, "Content-Length");
     uint64_t bytes = UNSAID_BYTES_MAX;
     if (strcmp(http_request_method(request), "PUT") != 0
@@ -421,7 +415,7 @@ handle_place(struct http_thread *http, struct http_request *request, const char 
 
 static void handle_list(struct http_thread *http, struct http_request *request)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = NULL;
     uint64_t id = http_request_id(request);
     enum err_code code = http_args(request, &args, &err);

@@ -51,11 +51,10 @@ static void run_download(uv_work_t *work)
     task->code = backend->download(backend->ctx, task->hash.hex, task->fd, &task->err);
 }
 
-static void on_done(uv_work_t *work, int status)
+static void on_done(uv_work_t *work, int)
 {
     struct task *task = container_of(work, struct task, work);
     size_t len = task->response.len;
-    UNUSED(status);
     if (task->code != ERR_OK) {
         http_thread_finish(task->http, task->id, task->code, mem_strdup(task->err.msg),
                            0);

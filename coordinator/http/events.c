@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "base/sys/clock.h"
 #include "coordinator/http/http_thread_internal.h"
@@ -103,7 +104,7 @@ open_reader(const struct events *events, bool restricted, struct store_reader **
 static enum err_code
 ask_backend(const struct http_backend *backend, json_t *args, json_t **out)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(REQUESTS_ANSWER_BYTES_MAX);
     enum err_code code = backend->call(backend->ctx, "events", args, &text, &err);
     return code == ERR_OK ? json_parse(text.ptr, text.len, out, NULL) : code;
@@ -138,8 +139,7 @@ static enum err_code round_prepare(struct events *events)
 static enum err_code look_run(struct events *events, struct look *look)
 {
     AUTO_JSON json_t *args = json_object();
-    json_put_i64(args, "after",
-                 look->after < events->newest ? look->after : events->newest);
+    json_put_i64(args, "after", MIN_OF(look->after, events->newest));
     json_put_optional(args, "name", look->sweep);
     if (events->http->backend != NULL) {
         return ask_backend(events->http->backend, args, &look->found);
@@ -217,10 +217,9 @@ static void tell_all(struct events *events)
 
 static void round_start(struct events *events);
 
-static void round_done(uv_work_t *work, int status)
+static void round_done(uv_work_t *work, int)
 {
     struct events *events = container_of(work, struct events, work);
-    UNUSED(status);
     events->looking = false;
     if (!events->http->stopping) {
         tell_all(events);

@@ -112,7 +112,7 @@ take(struct http_thread *http, struct http_request *request, const json_t *args)
 
 void file_links_handle(struct http_thread *http, struct http_request *request)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = json_object();
     const struct link *link = find_link(request, args);
     for (size_t i = 0; i < ARRAY_LEN(link->fields) && link->fields[i].name != NULL;

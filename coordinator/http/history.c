@@ -56,9 +56,8 @@ static void read_page(struct history *history)
     http_thread_read(history->http, history->id, op);
 }
 
-static void on_wanted(void *ctx, uint64_t id)
+static void on_wanted(void *ctx, uint64_t)
 {
-    UNUSED(id);
     read_page(ctx);
 }
 

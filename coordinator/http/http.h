@@ -22,13 +22,16 @@ extern const struct http_ops http_thread_ops;
  * server accepts only its own account or token, stores no uploads, and needs no
  * `close`. */
 
-/* Both functions may block, and are called on several worker threads at once. */
+/* The functions may block, and are called on several worker threads at once. */
 struct http_backend {
     /* Appends the response to a request of core/requests.def. */
     enum err_code (*call)(
         void *ctx, const char *verb, json_t *args, struct strbuf *out, struct err *err);
     /* Writes the content of an artifact that is not in the home's directory. */
     enum err_code (*download)(void *ctx, const char *hash, int fd, struct err *err);
+    /* Returns an owned string that differs after each change of the store. Calls do not
+     * overlap. */
+    char *(*stamp)(void *ctx);
     void *ctx;
 };
 

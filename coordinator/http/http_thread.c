@@ -171,6 +171,9 @@ static void on_errands(uv_async_t *async)
         }
         errand_destroy(errand);
     }
+    if (http->coordinator->phase == PHASE_FLUSH) { /* it may wait for open pages */
+        coordinator_wake(http->coordinator);
+    }
 }
 
 static void errand_send(struct http_thread *http, struct errand *errand)
@@ -278,10 +281,9 @@ static void on_answered(uv_async_t *async)
 
 /* ---- reads: on the pool ---- */
 
-static void on_read(
-    void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len)
+static void
+on_read(void *ctx, uint64_t, uint64_t id, enum err_code code, char *text, size_t len)
 {
-    UNUSED(peer);
     http_thread_finish(ctx, id, code, text, len);
 }
 
@@ -341,6 +343,7 @@ static void on_stop(uv_async_t *async)
     http_server_close(http->server, NULL, NULL);
     auth_stop(http->auth);
     events_stop(http->events);
+    changes_stop(http->changes);
     s3_reads_close(http->s3_reads, NULL, NULL);
     uv_close((uv_handle_t *)&http->answered, NULL);
     uv_close((uv_handle_t *)&http->stop, NULL);
@@ -447,6 +450,7 @@ static void http_thread_run(struct http_thread *http)
     http->answered.data = http;
     auth_start(http->auth);
     http->events = events_create(http);
+    http->changes = changes_create(http);
     http->s3_reads =
         s3_reads_create(&http->loop, http->home, s3_download_on_chunk, http);
     rc = uv_async_init(&http->loop, &http->stop, on_stop);
@@ -474,6 +478,14 @@ static void http_thread_committed(struct http_thread *http)
     if (http->events != NULL) {
         events_notify(http->events);
     }
+    if (http->runs && http->backend == NULL) { /* a backend has its stamp */
+        changes_notify(http->changes);
+    }
+}
+
+static bool http_thread_release_pages(struct http_thread *http)
+{
+    return !http->runs || changes_finish(http->changes);
 }
 
 static void http_thread_policy_changed(struct http_thread *http)
@@ -498,6 +510,7 @@ static void http_thread_stop(struct http_thread *http)
     trial_view_fini(http);
     events_destroy(http->events);
     http->events = NULL;
+    changes_destroy(mem_take(&http->changes));
     queries_fini(&http->reads);
 }
 
@@ -523,6 +536,7 @@ const struct http_ops http_thread_ops = {
     .address = http_thread_address,
     .committed = http_thread_committed,
     .policy_changed = http_thread_policy_changed,
+    .release_pages = http_thread_release_pages,
     .stop = http_thread_stop,
     .close = http_thread_close,
     .destroy = http_thread_destroy,

@@ -12,6 +12,7 @@
 #include "base/strbuf.h"
 #include "base/times.h"
 #include "coordinator/files/files.h"
+#include "coordinator/http/changes.h"
 #include "coordinator/http/events.h"
 #include "coordinator/http/http.h"
 #include "coordinator/requests/queries.h"
@@ -49,6 +50,7 @@ struct http_thread {
     uv_async_t asked;     /* on the coordinator's loop, as: */
     uint64_t peer;        /* its session at the coordinator */
     struct events *events;
+    struct changes *changes;
     void (*closed)(void *ctx);
     void *closed_ctx;
     struct map_str views;        /* run of a trial → see trial_view.h */

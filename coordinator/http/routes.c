@@ -36,7 +36,7 @@ static bool authorize(struct http_thread *http,
                       struct http_request *request,
                       enum policy_action action)
 {
-    struct err err = { 0 };
+    struct err err = {};
     const struct principal who = auth_principal(http, request);
     enum err_code code =
         policy_check(http_thread_policy(http), &who, action,
@@ -90,7 +90,7 @@ static enum err_code read_request(const struct http_thread *http,
 static void
 answer_api(struct http_thread *http, struct http_request *request, enum endpoint_id id)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint64_t ticket = http_request_id(request);
     const struct endpoint *endpoint = endpoint_get(id);
     /* The store's writer checks writes, in their transaction. */
@@ -141,11 +141,10 @@ struct stranger {
     const char *name;         /* NULL: none */
 };
 
-static void on_query_field(void *ctx, const char *name, const char *value)
+static void on_query_field(void *ctx, const char *name, const char *)
 {
     struct stranger *stranger = ctx;
     size_t i = 0;
-    UNUSED(value);
     while (stranger->known[i] != NULL && strcmp(stranger->known[i], name) != 0) {
         i++;
     }
@@ -161,7 +160,7 @@ static bool refuse_query(struct http_thread *http,
                          const char *const *known,
                          const char *hint)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct stranger stranger = { .known = known };
     http_request_each_query(request, on_query_field, &stranger);
     if (stranger.name == NULL) {
@@ -203,7 +202,7 @@ static struct str v1_path(const char *path)
 static void answer_v1(struct http_thread *http, struct http_request *request)
 {
     static const char *const none[] = { NULL };
-    struct err err = { 0 };
+    struct err err = {};
     uint64_t ticket = http_request_id(request);
     const char *method = http_request_method(request);
     AUTO_JSON json_t *args = NULL;
@@ -285,6 +284,7 @@ static const struct route {
     ROUTES(page_has_route, page_answer, ANYBODY),
     ROUTES(v1_has_route, answer_v1, CONNECT),
     ROUTE(V1_PREFIX "events", answer_events, READ),
+    ROUTE(V1_PREFIX "changes", changes_answer, READ),
     ROUTE("/openapi.json", answer_openapi, CONNECT),
     ROUTE("/metrics", answer_gauges, READ),
     ROUTE("/health", answer_health, ANYBODY),

@@ -48,10 +48,9 @@ void s3_downloads_fini(struct http_thread *http)
 
 static void go_on(struct s3_download *file);
 
-static void on_wanted(void *ctx, uint64_t id)
+static void on_wanted(void *ctx, uint64_t)
 {
     struct s3_download *file = ctx;
-    UNUSED(id);
     file->wanted = true;
     go_on(file);
 }
@@ -129,12 +128,11 @@ static void go_on(struct s3_download *file)
 }
 
 void s3_download_on_chunk(
-    void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len)
+    void *ctx, uint64_t, uint64_t id, enum err_code code, char *text, size_t len)
 {
     struct http_thread *http = ctx;
     struct s3_download *file = map_u64_get(&http->s3_downloads, id);
     AUTO_FREE char *piece = text;
-    UNUSED(peer);
     file->reading = false;
     if (file->over) {
         s3_download_destroy(file);

@@ -2,6 +2,8 @@
 /* notice_queue.c – orders notifications, limits their rate and schedules retries. */
 #include "coordinator/notify/notify.h"
 
+#include "base/minmax.h"
+
 void notice_destroy(struct notice *notice)
 {
     if (notice != NULL) {
@@ -105,7 +107,7 @@ int64_t notice_queue_timeout_ms(const struct notice_queue *queue,
     }
     int64_t wait_ms = notice->retry_at.ns != 0 ? NOTICE_CLOSING_RETRY_MS : 0;
     int64_t left_ms = wait_ms + NOTICE_CLOSING_MS - mono_diff_ms(now, queue->closed_at);
-    return left_ms < NOTICE_CLOSING_MS ? left_ms : NOTICE_CLOSING_MS;
+    return MIN_OF(left_ms, NOTICE_CLOSING_MS);
 }
 
 /* False: the queue is closed, and has no time left for this notice. */
@@ -149,9 +151,9 @@ bool notice_queue_again(struct notice_queue *queue,
     for (unsigned i = 1; i < notice->tries; i++) {
         wait_ms *= 4;
     }
-    notice->due = mono_add_ms(now, wait_ms > retry_after_ms ? wait_ms : retry_after_ms);
+    notice->due = mono_add_ms(now, MAX_OF(wait_ms, retry_after_ms));
     notice->retry_at =
-        is_requested ? mono_add_ms(now, retry_after_ms) : (struct mono){ 0 };
+        is_requested ? mono_add_ms(now, retry_after_ms) : (struct mono){};
     list_add_tail(&queue->waiting, &notice->node);
     return true;
 }

@@ -82,7 +82,7 @@ static enum err_code send_to_command(const struct notice *notice,
                                    notice->command, NULL };
     AUTO_JSON json_t *body = NULL;
     AUTO_STRBUF struct strbuf said = STRBUF_INIT(OUTPUT_BYTES_MAX);
-    struct variables CLEANUP(variables_fini) variables = { .list = { 0 } };
+    struct variables CLEANUP(variables_fini) variables = { .list = {} };
     enum err_code code = json_parse(notice->body, strlen(notice->body), &body, err);
     if (code != ERR_OK) {
         return code;

@@ -71,7 +71,7 @@ struct notifier_thread *notifier_thread_create(const char *home, warn_fn *warn)
 
 void notifier_thread_add(struct notifier_thread *self, struct notice *notice)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct send_times times = { .limit_ms = START_LIMIT_MS };
     if (!notice->is_detached) {
         push_item(self, notice);

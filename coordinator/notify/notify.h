@@ -94,11 +94,10 @@ struct send_times {
 enum err_code notice_send(const struct notice *notice,
                           const char *home,
                           struct send_times *times,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Expands $NAME and ${NAME} from the environment of this process. */
-enum err_code
-notice_expand_url(const char *text, struct strbuf *out, struct err *err) MUST_USE;
+enum err_code notice_expand_url(const char *text, struct strbuf *out, struct err *err);
 
 /* Where it goes, for people: of a URL only scheme and host, because the rest of a
  * webhook's is a secret; mem_free. */
@@ -156,6 +155,6 @@ enum err_code webhook_post(const char *url,
                            const char *payload,
                            const char *const *extra_headers,
                            struct send_times *times,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 #endif

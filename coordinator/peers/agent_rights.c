@@ -52,7 +52,7 @@ enum err_code agent_rights_admit(const struct coordinator *c,
         return err_set(err, ERR_DENIED, "this agent's user '%s' was removed",
                        hello->owner);
     }
-    return policy_check(policy, &who, MAY_WORK, (struct policy_target){ 0 }, NULL, err);
+    return policy_check(policy, &who, MAY_WORK, (struct policy_target){}, NULL, err);
 }
 
 bool agent_rights_may_fetch(const struct coordinator *c,
@@ -65,14 +65,14 @@ bool agent_rights_may_fetch(const struct coordinator *c,
 
 enum err_code agent_rights_trial(const struct coordinator *c,
                                  const struct session *session,
-                                 const struct attempt_key *key,
+                                 struct attempt_key key,
                                  struct principal *out,
                                  struct err *err)
 {
     bool has_users = policy_has_users(coordinator_policy(c));
     struct forwarder trial = { .owner = "" };
     enum err_code code =
-        engine_find_forwarder(c->engine, session->peer, key, has_users, &trial, err);
+        engine_find_forwarder(c->engine, session->peer, key, &trial, err);
     /* Such a connection has more rights than any trial, so a superseded attempt can
      * still finish its requests. */
     if (code != ERR_OK && (has_users || is_confined(session))) {

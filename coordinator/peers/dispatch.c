@@ -66,7 +66,6 @@ static void remember_agent(struct session *session, const struct msg_hello *hell
     mem_free(session->program);
     session->agent_id = mem_strdup(hello->agent_id);
     session->program = mem_strdup(hello->program);
-    session->sets_experiment = hello->sets_experiment;
 }
 
 static void refuse_message(struct coordinator *c,
@@ -75,7 +74,7 @@ static void refuse_message(struct coordinator *c,
                            struct err *err)
 {
     enum err_code code = err->code;
-    err_wrap(err, "message '%s'", msg_name(type));
+    (void)err_wrap(err, "message '%s'", msg_name(type));
     refuse(c, session, code, err->msg);
 }
 
@@ -105,7 +104,7 @@ static void on_blob_get(struct coordinator *c,
                         const struct codec_message *msg)
 {
     struct msg_blob_get get;
-    struct err err = { 0 };
+    struct err err = {};
     if (wire_read_blob_get(msg->env->blob_get, &get, &err) != ERR_OK) {
         refuse_message(c, session, msg->type, &err);
         return;
@@ -133,7 +132,7 @@ static void on_blob_put(struct coordinator *c,
                         const struct codec_message *msg)
 {
     struct msg_blob_put put;
-    struct err err = { 0 };
+    struct err err = {};
     if (wire_read_blob_put(msg->env->blob_put, &put, &err) != ERR_OK) {
         refuse_message(c, session, msg->type, &err);
         return;
@@ -180,7 +179,7 @@ static void to_engine(struct coordinator *c,
                       const struct codec_message *msg)
 {
     struct event event = coordinator_event(c, EV_HELLO, session->peer);
-    struct err err = { 0 };
+    struct err err = {};
     struct key_role role;
     if (wire_event(&c->wire, msg, session->user, &event, &err) != ERR_OK
         || (msg->type == MSG_HELLO
@@ -204,15 +203,6 @@ static void to_engine(struct coordinator *c,
     }
 }
 
-/* Older agents do not name the attempt, and send these verbs only for trials. */
-static bool is_forwarded(const struct session *session, const Winnow__Request *request)
-{
-    const char *verb = text_or(request->verb, "");
-    return request->attempt != NULL
-           || (session->agent_id != NULL
-               && (strcmp(verb, "track") == 0 || strcmp(verb, "artifact_bytes") == 0));
-}
-
 static void on_request(struct coordinator *c,
                        struct session *session,
                        const struct codec_message *msg)
@@ -221,13 +211,12 @@ static void on_request(struct coordinator *c,
     const Winnow__AttemptKey *named = request->attempt;
     struct str data = { (const char *)request->data.data, request->data.len };
     struct principal who = session->who;
-    struct attempt_key key = { 0 };
-    struct err err = { 0 };
-    if (named != NULL) {
-        key = (struct attempt_key){ named->sweep, named->trial, named->attempt };
-    }
-    if (is_forwarded(session, request)
-        && agent_rights_trial(c, session, named != NULL ? &key : NULL, &who, &err)
+    struct err err = {};
+    if (named != NULL
+        && agent_rights_trial(
+               c, session,
+               (struct attempt_key){ named->sweep, named->trial, named->attempt }, &who,
+               &err)
                != ERR_OK) {
         replies_add_text(session, request->id, err.code, err.msg);
         return;
@@ -278,7 +267,7 @@ void dispatch_frame(struct coordinator *c,
         return;
     }
     struct codec_message msg;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = codec_decode(c->decoder, data, len, &msg, &err);
     if (code != ERR_OK) {
         refuse(c, session, code, err.msg);

@@ -94,11 +94,10 @@ static void on_work(uv_work_t *work)
 
 static void admit_next(struct coordinator *c);
 
-static void on_admitted(uv_work_t *work, int status)
+static void on_admitted(uv_work_t *work, int)
 {
     struct joins *joins = container_of(work, struct joins, work);
     struct coordinator *c = joins->owner;
-    UNUSED(status);
     c->works--;
     c->join_request_running = false;
     for (struct list_node *node = list_first(&joins->list); node != NULL;
@@ -168,7 +167,7 @@ static void
 hear(struct coordinator *c, const Winnow__Request *request, struct join *from)
 {
     const char *verb = request->verb != NULL ? request->verb : "";
-    struct err err = { 0 };
+    struct err err = {};
     if (strcmp(verb, "ping") == 0) {
         answer(c, from, ERR_OK, "{}");
     } else if (strcmp(verb, "join") != 0) {

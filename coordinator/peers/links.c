@@ -252,7 +252,7 @@ listen_control(struct coordinator *c, const char *holder_dir, const char *host_o
     AUTO_FREE char *listen = port != NULL
                                  ? mem_printf("%.*s:*", (int)(port - host_of), host_of)
                                  : mem_strdup("tcp://*:*");
-    struct err err = { 0 };
+    struct err err = {};
     if (control_make_keys(holder_dir, &keys, &err) != ERR_OK
         || listen_with_keys(c, LINK_CONTROL, listen, keys, &err) != ERR_OK
         || control_publish(holder_dir,
@@ -268,7 +268,7 @@ listen_control(struct coordinator *c, const char *holder_dir, const char *host_o
 static void listen_for_users(struct coordinator *c)
 {
     uint32_t owner = 0;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *name = control_users_socket(c->home, &owner);
     struct link *link = link_init(c, LINK_USERS);
     struct transport_unix_config config = {
@@ -285,7 +285,7 @@ static void listen_for_users(struct coordinator *c)
 /* Without it, commands use LINK_IPC. */
 static void listen_locally(struct coordinator *c, const char *directory)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *name = control_local_socket(directory);
     struct link *link = link_init(c, LINK_LOCAL);
     struct transport_unix_config config = {

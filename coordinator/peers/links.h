@@ -16,7 +16,7 @@ struct store;
 enum err_code links_open(struct coordinator *c,
                          const struct coordinator_config *config,
                          const struct store *store,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* Applies a new policy: ends revoked sessions, and listens for other accounts once the
  * home has users. */
@@ -34,7 +34,7 @@ enum err_code links_add(struct coordinator *c,
                         const char *address,
                         bool is_preference,
                         const char **endpoint_out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* Whether its connection is certain to close when its process exits. */
 bool links_is_local(const struct coordinator *c, const struct session *session);

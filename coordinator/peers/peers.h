@@ -45,20 +45,19 @@ enum err_code agent_rights_admit(const struct coordinator *c,
                                  struct session *session,
                                  struct msg_hello *hello,
                                  struct key_role *role,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* Whether it may download the package or input with this hash. */
 bool agent_rights_may_fetch(const struct coordinator *c,
                             const struct session *session,
                             const char *hash);
 
-/* The principal of a request that an agent forwards. `key` is the attempt that it
- * names, or NULL. */
+/* The principal of a request that an agent forwards for this attempt. */
 enum err_code agent_rights_trial(const struct coordinator *c,
                                  const struct session *session,
-                                 const struct attempt_key *key,
+                                 struct attempt_key key,
                                  struct principal *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* ---- control.c: how commands reach the coordinator of a home without --connect.
  *
@@ -70,12 +69,11 @@ enum err_code agent_rights_trial(const struct coordinator *c,
 #define CONTROL_SOCKET "winnow.sock"
 
 /* Creates the keys in the holder's directory; *keys_dir_out is owned. */
-enum err_code control_make_keys(const char *holder_dir,
-                                char **keys_dir_out,
-                                struct err *err) MUST_USE;
+enum err_code
+control_make_keys(const char *holder_dir, char **keys_dir_out, struct err *err);
 /* Publishes the address at which the port was bound. */
 enum err_code
-control_publish(const char *holder_dir, const char *endpoint, struct err *err) MUST_USE;
+control_publish(const char *holder_dir, const char *endpoint, struct err *err);
 
 /* Other accounts cannot enter the home, so once it has users its coordinator also
  * listens on an abstract socket. This is the endpoint's prefix; the home's path
@@ -99,7 +97,7 @@ struct control_address {
 
 /* ERR_CLOSED: no coordinator runs in the home. */
 enum err_code
-control_find(const char *home, struct control_address *out, struct err *err) MUST_USE;
+control_find(const char *home, struct control_address *out, struct err *err);
 void control_address_fini(struct control_address *address);
 
 /* ---- join_requests.c: handles peers that authenticate with a join token, whose only

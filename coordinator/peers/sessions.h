@@ -44,7 +44,6 @@ struct session {
     bool hello_wanted;     /* asked for a hello that has not come */
     bool refused;          /* told once why it is not listened to */
     bool has_holder;       /* its hello named one */
-    bool sets_experiment;  /* see struct msg_hello */
     unsigned garbage;
     size_t requests_open;
     struct list replies;      /* answers that are not sent whole, see replies.h */
@@ -86,6 +85,6 @@ void sessions_remove(struct sessions *sessions, struct session *session);
 void sessions_fini(struct sessions *sessions);
 
 /* Sends one frame, taking data; the results are those of transport_send. */
-enum err_code session_send(struct session *session, uint8_t *data, size_t len) MUST_USE;
+enum err_code session_send(struct session *session, uint8_t *data, size_t len);
 
 #endif

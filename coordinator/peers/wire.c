@@ -33,23 +33,20 @@ static enum err_code read_report(struct wire_memory *memory,
     return wire_read_report(memory, env->report, &event->as.report, err);
 }
 
-static enum err_code read_log(struct wire_memory *memory,
+static enum err_code read_log(struct wire_memory *,
                               const Winnow__Envelope *env,
                               struct event *event,
                               struct err *err)
 {
-    UNUSED(memory);
     event->kind = EV_LOG;
     return wire_read_log(env->log, &event->as.log, err);
 }
 
-static enum err_code read_heartbeat(struct wire_memory *memory,
+static enum err_code read_heartbeat(struct wire_memory *,
                                     const Winnow__Envelope *env,
                                     struct event *event,
-                                    struct err *err)
+                                    struct err *)
 {
-    UNUSED(memory);
-    UNUSED(err);
     event->kind = EV_HEARTBEAT;
     event->as.heartbeat = wire_read_heartbeat(env->heartbeat);
     return ERR_OK;
@@ -58,20 +55,18 @@ static enum err_code read_heartbeat(struct wire_memory *memory,
 static enum err_code read_bye(struct wire_memory *memory,
                               const Winnow__Envelope *env,
                               struct event *event,
-                              struct err *err)
+                              struct err *)
 {
-    UNUSED(err);
     event->kind = EV_BYE;
     event->as.bye_cause = wire_read_bye(memory, env->bye);
     return ERR_OK;
 }
 
-static enum err_code read_kept(struct wire_memory *memory,
+static enum err_code read_kept(struct wire_memory *,
                                const Winnow__Envelope *env,
                                struct event *event,
                                struct err *err)
 {
-    UNUSED(memory);
     event->kind = EV_KEPT;
     return wire_read_kept(env->kept, &event->as.kept, err);
 }

@@ -42,7 +42,7 @@ enum err_code wire_event(struct wire *wire,
                          const struct codec_message *msg,
                          const char *user,
                          struct event *event,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* The frame of a message to an agent, for transport_send. ERR_TOOBIG: it does not fit.
  */
@@ -50,7 +50,7 @@ enum err_code wire_pack(const struct wire *wire,
                         const struct message *message,
                         uint8_t **data_out,
                         size_t *len_out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 
 /* One part of an answer to a client. */
 struct wire_reply {
@@ -62,9 +62,8 @@ struct wire_reply {
 };
 
 /* Its frame. ERR_TOOBIG when a part is too long for a message. */
-enum err_code wire_pack_reply(const struct wire_reply *reply,
-                              uint8_t **data_out,
-                              size_t *len_out) MUST_USE;
+enum err_code
+wire_pack_reply(const struct wire_reply *reply, uint8_t **data_out, size_t *len_out);
 
 /* Times in the event, a report, are of a clock that is `ahead_ms` ahead of ours. */
 void wire_mend_times(struct wire *wire, struct event *event, int64_t ahead_ms);

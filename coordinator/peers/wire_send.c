@@ -24,7 +24,6 @@ static enum err_code pack_welcome(const struct wire *wire,
     welcome.lease_ms = wire->lease_ms;
     welcome.window_bytes = WIRE_WINDOW_BYTES;
     welcome.log_window_bytes = WIRE_LOG_WINDOW_BYTES;
-    welcome.counts_characters = true;
     return wire_pack_welcome(&welcome, data_out, len_out, err);
 }
 

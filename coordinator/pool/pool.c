@@ -7,6 +7,7 @@
  * batch system is never flooded. */
 #include "coordinator/pool/pool.h"
 
+#include "base/minmax.h"
 #include "core/cause.h"
 #include "core/gpu_share.h"
 #include "core/spec/pool_spec.h"
@@ -176,7 +177,7 @@ apply_pool(struct pools *pools, const struct record *record, struct err *err)
     pool_forget_secrets(pool);
     vec_destroy_all(&pool->excluded, mem_free);
     mem_free(mem_take(&pool->limit));
-    pool->not_before = (struct mono){ 0 };
+    pool->not_before = (struct mono){};
     return ERR_OK;
 }
 
@@ -347,7 +348,7 @@ static void deal_to_job(const struct deal *deal,
     for (size_t i = 0; i < deal->len && job->spare > 0; i++) {
         const struct pool_need *need = &deal->needs[i];
         if (serves(pool, need) && (exact ? is_made_for(job, need) : fits(job, need))) {
-            uint64_t dealt = deal->left[i] < job->spare ? deal->left[i] : job->spare;
+            uint64_t dealt = MIN_OF(deal->left[i], job->spare);
             deal->left[i] -= dealt;
             job->spare -= (uint32_t)dealt;
         }
@@ -448,7 +449,10 @@ struct pool_need pool_need_of(const struct resources *need)
 struct job_size pool_job_size(const struct pool_spec *spec,
                               const struct pool_need *need)
 {
-    return (struct job_size){ .slots = need->nodes > 1 ? 1 : spec->slots,
+    /* One slot would keep packed trials from sharing: they get one for each CPU. */
+    uint32_t slots =
+        need->gpu_share == GPU_SHARE_AUTO && spec->slots == 1 ? 0 : spec->slots;
+    return (struct job_size){ .slots = need->nodes > 1 ? 1 : slots,
                               .nodes = need->nodes,
                               .cpus = need->cpus,
                               .gpus = need->gpus,

@@ -170,7 +170,7 @@ pools_job(const struct pools *pools, uint32_t number, struct pool **pool_out);
 enum err_code pools_apply(struct pools *pools,
                           const struct record *record,
                           struct mono now,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Trials that no agent has capacity for. */
 struct pool_need {

@@ -3,6 +3,7 @@
  * `look`, and decides when a job is lost or has failed. */
 #include "coordinator/pool/pool.h"
 
+#include "base/minmax.h"
 #include "core/cause.h"
 #include "core/spec/pool_spec.h"
 
@@ -25,7 +26,7 @@ static void fail(struct pool *pool, bool refused, struct mono now)
     /* Refusals do not count against the jobs that follow them. */
     pool->fails = pool->refused && !refused ? 0 : pool->fails;
     unsigned most = refused ? POOL_REFUSED_DOUBLINGS : POOL_FAILS_MAX;
-    unsigned doublings = pool->fails < most ? pool->fails : most;
+    unsigned doublings = MIN_OF(pool->fails, most);
     pool->fails++;
     pool->refused = refused;
     pool->is_used_up = false;
@@ -47,7 +48,7 @@ static void wait_at_limit(struct pool *pool, const char *text, struct mono now)
     /* The refused job is still among them. */
     int64_t most_ms = pool->jobs.len > 1 ? POOL_LIMIT_MS_MAX : POOL_LOOK_MS_MAX;
     pool->limit_ms = pool->limit == NULL ? POOL_LOOK_MS_MIN : 2 * pool->limit_ms;
-    pool->limit_ms = pool->limit_ms < most_ms ? pool->limit_ms : most_ms;
+    pool->limit_ms = MIN_OF(pool->limit_ms, most_ms);
     pool->not_before = mono_add_ms(now, pool->limit_ms);
     mem_free(pool->limit);
     pool->limit = mem_strdup(text);
@@ -266,8 +267,7 @@ static void on_look_response(struct pool *pool,
                              struct mono now,
                              pool_changes *out)
 {
-    pool->look_ms =
-        pool->look_ms * 2 < POOL_LOOK_MS_MAX ? pool->look_ms * 2 : POOL_LOOK_MS_MAX;
+    pool->look_ms = MIN_OF(pool->look_ms * 2, POOL_LOOK_MS_MAX);
     bool was_failing = pool->poll_error != NULL;
     mem_free(pool->poll_error);
     pool->poll_error =

@@ -201,7 +201,7 @@ static enum err_code check_trial_rights(struct home_caller caller,
         return ERR_OK;
     }
     const struct principal trial = principal_make(PRINCIPAL_TRIAL, caller.who->name);
-    struct err cause = { 0 };
+    struct err cause = {};
     caller.who = &trial;
     if (rights_check_sweep(&caller, references, &cause) == ERR_OK) {
         return ERR_OK;

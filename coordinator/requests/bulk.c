@@ -188,7 +188,7 @@ static void on_plan(void *ctx,
     AUTO_FREE struct pending *pending = map_u64_del(&c->pending, token);
     struct session *session = sessions_find(&c->sessions, peer);
     AUTO_JSON json_t *plan = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (session != NULL && pending != NULL) {
         const struct request request = {
             .c = c, .session = session, .who = &pending->who, .id = pending->id

@@ -119,7 +119,7 @@ static void call_answer(const struct call *call, enum err_code code, const char 
 
 void call_run(struct coordinator *c, const struct call *call)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (call->verb != NULL) {
         struct session *session = sessions_find(&c->sessions, call->peer);
         if (session != NULL) { /* else the coordinator closes: nobody waits any more */

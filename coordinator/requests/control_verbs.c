@@ -3,6 +3,7 @@
  * sweeps, agents and pools. They parse their arguments and step the engine. */
 
 #include "base/sys/clock.h"
+#include "coordinator/files/files.h"
 #include "coordinator/notices.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/requests/explain.h"
@@ -171,6 +172,11 @@ enum err_code on_reproduce(const struct request *request, struct err *err)
     ev.sweep = json_read_str(&r, "sweep");
     if (u32_from_i64(json_read_i64(&r, "trial"), &ev.trial) != ERR_OK) {
         json_reader_fail(&r, ERR_INVALID, "trial: expected a trial number");
+    }
+    const struct home_caller caller = request_caller(request);
+    /* The caller would own the new sweep, and with it the package. */
+    if (r.code == ERR_OK && package_is_withheld(&caller, ev.sweep)) {
+        return package_refuse(err);
     }
     clock_entropy(random, sizeof random);
     ev.run_id = run_id_from_bytes(random);

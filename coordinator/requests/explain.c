@@ -123,8 +123,8 @@ static json_t *attempt_json(const struct explain_attempt *attempt)
  * front. */
 static void put_argv(json_t *object, const struct explain_trial *trial)
 {
-    struct argv argv = { 0 };
-    struct err err = { 0 };
+    struct argv argv = {};
+    struct err err = {};
     const struct command_setting setting = {
         .seed = spec_run_seed(trial->spec, trial->number), .number = trial->number
     };
@@ -214,7 +214,7 @@ enum err_code explain_json(const struct engine *engine,
                            json_t **out,
                            struct err *err)
 {
-    AUTO_EXPLANATION struct explanation found = { 0 };
+    AUTO_EXPLANATION struct explanation found = {};
     enum err_code code = engine_explain(engine, scope, sweep, trial, &found, err);
     if (code != ERR_OK) {
         return code;

@@ -23,7 +23,7 @@ enum err_code explain_json(const struct engine *engine,
                            const char *sweep,
                            const uint32_t *trial,
                            json_t **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* engine_wait_reason of each sweep that has one, by its id. */
 json_t *waiting_json(const struct engine *engine,

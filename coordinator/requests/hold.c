@@ -5,7 +5,7 @@
  *         struct pool_setting}, with the shell (base/sys/shell_state.h) as data
  *         and optionally "quota": in bytes, see holds_quotas
  *     → {"pid", "on_demand", "interrupted", "shared_pools", "http"?,
- *        "connect"?: for pool agents, "gives_tasks": it accepts reports}
+ *        "connect"?: for pool agents}
  *   hold {"do": "poll", "command", "holder", "sweeps": ids, "adopted": ids,
  *         "cells"?: {id: true}, to hold only these of a matrix in "sweeps",
  *         "pool"?: one to add, "undelivered"?: as in struct pool,
@@ -13,16 +13,17 @@
  *         the flags of struct ev_hold, "report"?} → see hold_respond
  *   hold {"do": "report", "report"} → {"tasks"}  see coordinator/hold_tasks.h
  *   hold {"do": "project", "sweep", "cause", "project"?, "tags"?}  see STEER_PROJECT
- *   hold {"do": "changed", …}  the same for TAG_PROJECT_CHANGED_AT, which an earlier
- *         release must refuse: it would record the tag without acting on it
+ *   hold {"do": "changed", …}  the same for TAG_PROJECT_CHANGED_AT
  *   hold {"do": "release", "yield"?: an on-demand coordinator exits even if needed}
  *     → {"last": it exits now, the keys of hold_put_warnings if it had a hold}
- *   hold {"do": "describe", "sweep"?, "reserve"?: hold it}
+ *   hold {"do": "describe", "sweep"?}
  *     → whether the caller must bring an agent
  *   hold {"do": "describe", "holder"} → the state of its jobs
  *
  * Only `describe` is open to others than the home's owner. The request `guest` is that
- * step without "do". Commands send it, because coordinators of all releases know it. */
+ * step without "do".
+ *
+ * Only commands of 0.7.0 read "gives_tasks", "runs_matrices" and "relabels_cells". */
 #include "coordinator/requests/internal.h"
 
 #include <unistd.h>
@@ -44,25 +45,17 @@ bool request_may_hold(const struct request *request)
     return request->who->kind == PRINCIPAL_OWNER;
 }
 
-static struct hold *hold_sweep(const struct request *request,
-                               uint32_t sweep,
-                               uint64_t command,
-                               bool is_shared)
+struct hold *
+request_hold_study(const struct request *request, uint32_t sweep, uint64_t client)
 {
     struct sweep_summary summary;
     engine_summary(request->c->engine, sweep, &summary);
     const struct ev_hold ev = { .holder = holder_id(summary.run_id.hex),
-                                .command = command,
-                                .is_shared = is_shared,
+                                .command = client,
+                                .is_shared = true,
                                 .sweeps = &sweep,
                                 .sweeps_len = 1 };
     return holds_take(request->c, request->session, &ev);
-}
-
-struct hold *
-request_hold_study(const struct request *request, uint32_t sweep, uint64_t client)
-{
-    return hold_sweep(request, sweep, client, true);
 }
 
 /* ---- responses ---- */
@@ -298,7 +291,7 @@ static enum err_code attach(const struct request *request, struct json_reader *r
 static enum err_code poll_hold(const struct request *request, struct json_reader *r)
 {
     struct coordinator *c = request->c;
-    AUTO_VEC sweep_list keys = { 0 };
+    AUTO_VEC sweep_list keys = {};
     const char *pool = NULL;
     const json_t *report = NULL;
     bool waits = false;
@@ -435,17 +428,12 @@ static enum sweep_service find_service(const struct coordinator *c,
                : SERVICE_NONE;
 }
 
-/* Commands of earlier releases hold a sweep by polling it with this request. They
- * always send "reserve" then, but set it only if they have not submitted the sweep. */
-static void describe_sweep(const struct request *request,
+static void describe_sweep(const struct coordinator *c,
                            const struct sweep_selection *selection,
-                           bool reserve,
                            json_t *out)
 {
-    const struct coordinator *c = request->c;
     const struct sweep_summary summary = selection->summary;
     enum sweep_service service = find_service(c, selection);
-    uint64_t own = holder_id(summary.run_id.hex);
     put_summary(selection, out);
     const char *user = NULL;
     for (size_t i = 0; user == NULL && i < selection->keys.len; i++) {
@@ -458,14 +446,6 @@ static void describe_sweep(const struct request *request,
     json_put_bool(out, "leaving",
                   service != SERVICE_NONE
                       && engine_holder_status(c->engine, summary.holder).is_draining);
-    bool polls =
-        json_object_get(request->args, "reserve") != NULL
-        && (summary.holder == own || engine_holder_status(c->engine, own).agents > 0);
-    if ((reserve || polls) && !selection->is_matrix && request_may_hold(request)
-        && (service != SERVICE_COMMAND
-            || holds_find(c, request->session->peer) != NULL)) {
-        hold_sweep(request, summary.sweep, request->session->peer, false);
-    }
 }
 
 static enum err_code describe(const struct request *request, struct json_reader *r)
@@ -473,11 +453,9 @@ static enum err_code describe(const struct request *request, struct json_reader 
     struct coordinator *c = request->c;
     const char *ref = NULL;
     const char *holder = NULL;
-    bool reserve = false;
     uint32_t sweep = 0;
     json_read_opt_str(r, "sweep", &ref);
     json_read_opt_str(r, "holder", &holder);
-    json_read_opt_bool(r, "reserve", &reserve);
     if (json_reader_end(r) != ERR_OK
         || (ref != NULL
             && engine_find_sweep(c->engine, ref, &sweep, r->err) != ERR_OK)) {
@@ -490,7 +468,7 @@ static enum err_code describe(const struct request *request, struct json_reader 
     AUTO_JSON json_t *value = json_object();
     json_put_bool(value, "needs_agent", find_service(c, &found) == SERVICE_NONE);
     if (ref != NULL) {
-        describe_sweep(request, &found, reserve, value);
+        describe_sweep(c, &found, value);
     } else if (holder != NULL) {
         put_holder(c, holder_id(holder), value);
     }

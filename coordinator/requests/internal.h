@@ -29,7 +29,7 @@ struct request {
 /* A handler replies, now or later. On an error it has done nothing, and its caller
  * replies. */
 #define REQUEST(name, handler, ...)                                                    \
-    enum err_code handler(const struct request *request, struct err *err) MUST_USE;
+    enum err_code handler(const struct request *request, struct err *err);
 #include "core/requests.def"
 
 /* Replies now. */
@@ -42,27 +42,26 @@ struct pending request_pending(const struct request *request);
  * requests.def declares. On the loop's thread. The errors are those of policy_check. */
 
 /* Replaces the argument `sweep` by the id of the sweep that was checked. */
-enum err_code request_authorize(const struct request *request,
-                                enum verb_id id,
-                                struct err *err) MUST_USE;
+enum err_code
+request_authorize(const struct request *request, enum verb_id id, struct err *err);
 
 /* Checks what a submitted sweep file refers to: its experiment, parent run, model and
  * files, and whether it would run anything on the coordinator's machine. */
 enum err_code request_authorize_submit(const struct request *request,
                                        const struct ev_submit *submit,
-                                       struct err *err) MUST_USE;
+                                       struct err *err);
 
 /* The same for the new file of a sweep, which keeps its experiment. Sets the limits of
  * a caller who is not the sweep's owner. */
 enum err_code request_authorize_edit(const struct request *request,
                                      struct ev_steer *steer,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 
 /* Sets the caller of a tracking request. The store's writer checks the object of a
  * write, and its readers hide what the caller may not read; this checks the rest. */
 enum err_code request_authorize_op(const struct request *request,
                                    struct track_op *op,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 struct home_caller request_caller(const struct request *request);
 
@@ -101,20 +100,18 @@ typedef json_t *(*track_many_summary_fn)(const json_t *requests,
 enum err_code track_many_start(const struct request *request,
                                const json_t *requests,
                                track_many_summary_fn summary,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* ---- bulk.c and offline.c: changing several runs in a home without a coordinator. */
 
-enum err_code bulk_run_offline(const char *home,
-                               const json_t *args,
-                               json_t **out,
-                               struct err *err) MUST_USE;
+enum err_code
+bulk_run_offline(const char *home, const json_t *args, json_t **out, struct err *err);
 /* One transaction. Appends [code, text] to `outcomes` for each {"endpoint", "request"}.
  */
 enum err_code offline_track_all(const char *home,
                                 const json_t *requests,
                                 json_t *outcomes,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* The sweep as an object of the policy. */
 struct policy_target sweep_policy_target(const struct coordinator *c, uint32_t sweep);

@@ -147,7 +147,7 @@ json_t *look_gauges(const struct coordinator *c, const struct principal *who)
             keys[sweeps++] = keys[i];
         }
     }
-    struct agent_sums sums = { 0 };
+    struct agent_sums sums = {};
     json_t *gauges = json_object();
     engine_each_agent(c->engine, sum_agent, &sums);
     json_put_i64(gauges, "agents", sums.connected);

@@ -25,11 +25,10 @@ void registered_destroy(struct registered *registered)
 }
 
 /* If the coordinator is closing, it repeats the registration after its restart. */
-static void on_written(void *ctx, uint64_t id, struct track_op *op)
+static void on_written(void *ctx, uint64_t, struct track_op *op)
 {
     struct registered *registered = ctx;
     AUTO_JSON json_t *answer = NULL;
-    UNUSED(id);
     if (op->code == ERR_CLOSED) {
         registered_destroy(registered);
         track_op_destroy(op);

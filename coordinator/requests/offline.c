@@ -78,7 +78,7 @@ static void reply_read(const struct effect *effect,
     const char *text = effect->as.reply.text;
     *code = effect->as.reply.code;
     if (*code != ERR_OK) {
-        err_set(err, *code, "%s", text != NULL ? text : err_text(*code));
+        (void)err_set(err, *code, "%s", text != NULL ? text : err_text(*code));
     } else if (json_out != NULL) {
         *json_out = mem_strdup(text != NULL ? text : "{}");
     }
@@ -106,7 +106,7 @@ static enum err_code steer_store(struct store *store,
                                  char **json_out,
                                  struct err *err)
 {
-    struct effects effects = { 0 };
+    struct effects effects = {};
     struct outbox *outbox = outbox_create();
     struct event event = { .kind = EV_START,
                            .now = clock_mono(),
@@ -173,7 +173,7 @@ static enum err_code preview_edit(const char *home,
     }
     code = wiring_engine_to_ask(reader, &options, &engine, err);
     if (code == ERR_OK) {
-        struct effects effects = { 0 };
+        struct effects effects = {};
         const struct event event = { .kind = EV_STEER,
                                      .now = clock_mono(),
                                      .wall = clock_wall(),
@@ -455,7 +455,7 @@ char *coordinator_first_pool(const char *home)
     struct engine *engine = NULL;
     const struct wiring_options options = { .lease_ms = COORDINATOR_LEASE_MS_DEFAULT };
     char *text = NULL;
-    struct err ignored = { 0 };
+    struct err ignored = {};
     if (store_reader_open(home, &reader, &ignored) != ERR_OK) {
         return NULL;
     }

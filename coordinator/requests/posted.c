@@ -34,10 +34,9 @@ static void posting_end(struct posting *posting, enum err_code code, const char 
 }
 
 /* The rest of the request is on disk. */
-static void on_written(void *ctx, uint64_t id, struct track_op *op)
+static void on_written(void *ctx, uint64_t, struct track_op *op)
 {
     struct posting *posting = ctx;
-    UNUSED(id);
     if (op->code != ERR_OK) {
         AUTO_FREE char *text = mem_take(&op->text);
         posting_end(posting, op->code, text);

@@ -24,6 +24,7 @@
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
+#include "coordinator/files/files.h"
 #include "coordinator/files/packages.h"
 #include "store/rights.h"
 #include "store/store.h"
@@ -138,14 +139,20 @@ check_hash(const struct query *query, const char *hash, struct err *err)
     if (code != ERR_OK || found) {
         return code;
     }
+    bool is_withheld = false;
     code = store_hash_is_visible(query->reader, hash, &found, err);
+    if (code == ERR_OK && found) {
+        code = store_package_is_withheld(query->reader, hash, &is_withheld, err);
+    }
     if (code != ERR_OK) {
         return code;
     }
-    return found
-               ? policy_check(query->policy, &query->who, MAY_RUN, home, NULL, err)
-               : err_set(err, ERR_NOTFOUND,
-                         "the file's content is missing or has not been uploaded yet");
+    if (!found) {
+        return err_set(err, ERR_NOTFOUND,
+                       "the file's content is missing or has not been uploaded yet");
+    }
+    code = policy_check(query->policy, &query->who, MAY_RUN, home, NULL, err);
+    return code == ERR_OK && is_withheld ? package_refuse(err) : code;
 }
 
 static enum err_code
@@ -243,6 +250,16 @@ static void query_destroy(struct query *query)
 
 static void query_done(uv_work_t *work, int status);
 
+/* Even those who may read every run do not get every file. Trials without a name belong
+ * to the home's owner. */
+static bool needs_views(const struct policy *policy, const struct principal *who)
+{
+    const struct policy_target home = { .scope = SCOPE_HOME };
+    return !policy_reads_all(policy, who)
+           || !(policy_may(policy, who, MAY_OPERATE, home)
+                || (who->kind == PRINCIPAL_TRIAL && who->name[0] == '\0'));
+}
+
 static struct idle_readers *idle_readers_for(const struct query *query)
 {
     return query->restricted ? &query->owner->idle_restricted : &query->owner->idle;
@@ -255,7 +272,7 @@ static void queries_start(struct queries *queries)
            && (node = list_pop_head(&queries->waiting)) != NULL) {
         struct query *query = container_of(node, struct query, node);
         query->policy = policy_ref(queries->policy(queries->ctx));
-        query->restricted = !policy_reads_all(query->policy, &query->who);
+        query->restricted = needs_views(query->policy, &query->who);
         struct idle_readers *idle = idle_readers_for(query);
         if (idle->len > 0) {
             query->reader = idle->ptr[--idle->len];
@@ -266,11 +283,10 @@ static void queries_start(struct queries *queries)
     }
 }
 
-static void query_done(uv_work_t *work, int status)
+static void query_done(uv_work_t *work, int)
 {
     struct query *query = container_of(work, struct query, work);
     struct queries *queries = query->owner;
-    UNUSED(status);
     queries->running--;
     if (query->reader != NULL) {
         struct idle_readers *idle = idle_readers_for(query);

@@ -80,14 +80,14 @@ enum err_code queries_add(struct queries *queries,
                           struct query_caller caller,
                           const char *verb,
                           const char *args,
-                          struct str data) MUST_USE;
+                          struct str data);
 
 /* As queries_add, but the response goes to `done`, with the context of all queries. */
 enum err_code queries_add_then(struct queries *queries,
                                struct query_caller caller,
                                const char *verb,
                                const char *args,
-                               queries_done_fn done) MUST_USE;
+                               queries_done_fn done);
 
 /* A request of the tracking interface that only reads. Takes op. However many wait:
  * whoever asks bounds them. */

@@ -61,6 +61,7 @@ enum err_code on_ping(const struct request *request, struct err *err)
     AUTO_JSON json_t *value = json_object_with("home_id", c->home_id);
     json_put_i64(value, "agents", (int64_t)engine_agents_connected(c->engine));
     json_put_i64(value, "attempts", (int64_t)engine_attempts_live(c->engine));
+    json_put_i64(value, "commits", (int64_t)c->commits - c->committing);
     if (coordinator_endpoint(c) != NULL) {
         json_put_str(value, "listen", coordinator_endpoint(c));
         json_put_bool(value, "keys", c->links[LINK_TCP].has_keys);
@@ -206,7 +207,7 @@ static void on_hash_checked(
 {
     struct coordinator *c = ctx;
     struct artifact_piece piece;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = NULL;
     code = code == ERR_OK ? json_parse(text, len, &args, &err)
                           : err_set(&err, code, "%s", text);
@@ -294,7 +295,7 @@ void requests_handle(struct coordinator *c,
                                .verb = words.verb,
                                .args_text = words.args != NULL ? words.args : "{}",
                                .data = words.data };
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = request_run(&request, &err);
     if (code != ERR_OK) {
         replies_add_text(session, id, code, err.msg);

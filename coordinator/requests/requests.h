@@ -40,7 +40,7 @@ enum err_code removals_add(struct coordinator *c,
                            struct removal *removal,
                            uint64_t peer,
                            uint64_t id,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* If the removal waits for a batch that has no space, gives that the whole reserve. */
 void removals_unblock(const struct coordinator *c);
 /* What goes with the batch that is about to be written; NULL: nothing. */
@@ -50,7 +50,8 @@ void removals_committed(struct coordinator *c);
 /* ---- requests.c: the requests that a coordinator accepts: a verb and JSON arguments.
  *
  *   ping     {} → {"home_id", "agents": connected, "attempts": live, "on_demand"?:
- *            a command started it, "listen"?: TCP endpoint, "keys"?: required}
+ *            a command started it, "listen"?: TCP endpoint, "keys"?: required,
+ *            "commits": completed since it started}
  *   version  {} → {"program", "protocol": "1.1"}
  *   submit   {"text": the sweep file, "source"?: its name for messages, "directory":
  *            its absolute directory, "mlproject"?: the MLproject file, "new"?: bool,
@@ -172,7 +173,7 @@ enum err_code sweep_scope_find(const struct coordinator *c,
                                const struct principal *who,
                                const char *ref,
                                struct found_sweep *out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* ---- verbs.c: the rows of core/requests.def. */
 
@@ -215,8 +216,7 @@ struct request_row {
 const struct request_row *verb_get(enum verb_id id);
 
 /* ERR_UNSUPPORTED: there is no such verb. */
-enum err_code
-verb_find(const char *name, enum verb_id *id_out, struct err *err) MUST_USE;
+enum err_code verb_find(const char *name, enum verb_id *id_out, struct err *err);
 /* For a name that must be in the table. */
 enum verb_id verb_id_of(const char *name);
 

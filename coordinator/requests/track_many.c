@@ -79,7 +79,7 @@ ask_all(struct track_many *many, const struct request *request, const json_t *re
     json_t *asked = NULL;
     json_array_foreach(requests, at, asked)
     {
-        struct err err = { 0 };
+        struct err err = {};
         struct track_op *op = NULL;
         enum err_code code = track_op_parse(asked, &op, &err);
         if (code == ERR_OK && !endpoint_get(op->endpoint)->writes) {

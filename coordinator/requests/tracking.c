@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "base/sys/clock.h"
 #include "coordinator/coordinator_internal.h"
@@ -30,10 +31,8 @@ void tracking_write(struct coordinator *c, struct tracked tracked)
     coordinator_wake(c);
 }
 
-static void on_own_written(void *ctx, uint64_t id, struct track_op *op)
+static void on_own_written(void *, uint64_t, struct track_op *op)
 {
-    UNUSED(ctx);
-    UNUSED(id);
     track_op_destroy(op);
 }
 
@@ -58,8 +57,7 @@ void tracking_add(struct coordinator *c,
 
 size_t tracking_seal(struct tracking *tracking, struct track_op *const **ops_out)
 {
-    size_t len = tracking->open.len < TRACKING_BATCH_MAX ? tracking->open.len
-                                                         : TRACKING_BATCH_MAX;
+    size_t len = MIN_OF(tracking->open.len, TRACKING_BATCH_MAX);
     vec_reset(&tracking->ops);
     for (size_t i = 0; i < len; i++) {
         vec_push(&tracking->flight, tracking->open.ptr[i]);
@@ -100,5 +98,5 @@ void tracking_fini(struct tracking *tracking)
     vec_fini_all(&tracking->open, refuse);
     vec_fini(&tracking->flight);
     vec_fini(&tracking->ops);
-    *tracking = (struct tracking){ 0 };
+    *tracking = (struct tracking){};
 }

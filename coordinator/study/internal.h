@@ -60,15 +60,13 @@ void open_trial_destroy(struct open_trial *trial);
 /* ---- request_parse.c ---- */
 
 /* A number of seconds; *ms_out is -1 if the request lacks the key. */
-MUST_USE
 enum err_code study_read_seconds(const json_t *request,
                                  const char *key,
                                  int64_t *ms_out,
                                  struct err *err);
 
 /* Parses JSON, and also accepts bare NaN and Infinity. */
-enum err_code
-study_parse(const char *line, size_t len, json_t **out, struct err *err) MUST_USE;
+enum err_code study_parse(const char *line, size_t len, json_t **out, struct err *err);
 
 /* ---- trial_requests.c ---- */
 
@@ -99,13 +97,12 @@ struct reported_values {
 
 /* The request's `value` as clients write it. null is what some make of a loss that is
  * not a number, and others of one that they do not have: NaN either way, never 0. */
-enum err_code
-reported_value(const json_t *request, double *value_out, struct err *err) MUST_USE;
+enum err_code reported_value(const json_t *request, double *value_out, struct err *err);
 /* The request's `values`, if it has any: each of a result that the sweep file names. */
 enum err_code reported_values_read(const struct sweep_spec *spec,
                                    const json_t *request,
                                    struct reported_values *out,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* What a `report` request brings: `value` of `metric`, or `values`, or both. */
 struct reported_metrics {
@@ -119,14 +116,13 @@ struct reported_metrics {
 enum err_code reported_metrics_read(const struct sweep_spec *spec,
                                     const json_t *request,
                                     struct reported_metrics *out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* Bits of the results, but the first, that a metric of that name is. */
 uint64_t reported_bits(const struct sweep_spec *spec, const char *metric);
 /* A finished trial needs all of them. */
-enum err_code reported_check_complete(const struct sweep_spec *spec,
-                                      uint64_t told,
-                                      struct err *err) MUST_USE;
+enum err_code
+reported_check_complete(const struct sweep_spec *spec, uint64_t told, struct err *err);
 
 /* Appends `,"front":[3,1]` when the sweep has several objectives. */
 void reported_print_pareto(const struct engine *engine,

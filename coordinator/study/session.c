@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "metrics/metric_line.h"
 
@@ -51,10 +52,10 @@ static void restore_trial(struct study_session *study, const json_t *row)
     }
     struct open_trial *trial = open_trial_add(study, &status.assign);
     struct agent_point point;
-    struct err err = { 0 };
+    struct err err = {};
     /* With the client's count, the engine drops the entries of a repeated request. */
     uint64_t seq = (uint64_t)json_int(row, "seq");
-    trial->seq = seq < status.seq ? seq : status.seq;
+    trial->seq = MIN_OF(seq, status.seq);
     trial->start_ms = json_int(row, "start_ms");
     trial->told = (uint64_t)json_int(row, "told");
     trial->step = json_int(row, "step");

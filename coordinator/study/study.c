@@ -256,15 +256,12 @@ static struct open_trial *claim(struct study_session *study, uint32_t number)
     return trial;
 }
 
-static enum err_code on_claim(struct study_session *study,
+static enum err_code on_claim(struct study_session *,
                               struct open_trial *trial,
-                              const json_t *request,
+                              const json_t *,
                               struct strbuf *answers,
-                              struct err *err)
+                              struct err *)
 {
-    UNUSED(study);
-    UNUSED(request);
-    UNUSED(err);
     answer_trial(trial, answers);
     return ERR_OK;
 }
@@ -488,7 +485,7 @@ void study_session_request(struct study_session *study,
                            struct strbuf *answers)
 {
     AUTO_JSON json_t *request = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = study_parse(line, len, &request, &err);
     if (code == ERR_OK && !json_is_object(request)) {
         code = err_set(&err, ERR_INVALID, "expected a JSON object");

@@ -70,7 +70,7 @@ static enum err_code report_value(struct study_session *study,
                                   const int64_t *step,
                                   struct err *err)
 {
-    struct agent_point point = { 0 };
+    struct agent_point point = {};
     if (!metric_names_point(trial->names, str_from(given.name), step, &point)) {
         return err_set(err, ERR_TOOBIG, "a trial has at most %d metrics",
                        METRIC_NAMES_LOGGED_MAX);
@@ -83,7 +83,7 @@ static enum err_code report_value(struct study_session *study,
         trial->step = point.step;
         trial->value = point.value;
     }
-    send_point(study, trial, &point, (struct report){ 0 });
+    send_point(study, trial, &point, (struct report){});
     return ERR_OK;
 }
 
@@ -256,7 +256,7 @@ enum err_code study_on_tell(struct study_session *study,
     }
     for (size_t i = 0; i < more.len; i++) {
         more.points[i].step = point.step;
-        send_point(study, trial, &more.points[i], (struct report){ 0 });
+        send_point(study, trial, &more.points[i], (struct report){});
     }
     /* A new decision of the pruner replaces the trial's cause while this is sent. */
     AUTO_FREE char *cause = mem_strdup(end_cause(trial, ended.end, details.cause));
@@ -346,12 +346,10 @@ static void release_trial(struct study_session *study, struct open_trial *trial)
 
 enum err_code study_on_release(struct study_session *study,
                                struct open_trial *trial,
-                               const json_t *request,
+                               const json_t *,
                                struct strbuf *answers,
-                               struct err *err)
+                               struct err *)
 {
-    UNUSED(request);
-    UNUSED(err);
     release_trial(study, trial);
     strbuf_adds(answers, "{\"ok\":true}\n");
     return ERR_OK;

@@ -7,6 +7,7 @@
 #include <uv.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/webhooks/signed_post.h"
@@ -117,9 +118,8 @@ static void run_receiver(void *arg)
         } else if (code == ERR_NOTFOUND) {
             more = false;
         } else {
-            back_off(all, edits,
-                     delay_ms > times.retry_after_ms ? delay_ms : times.retry_after_ms);
-            delay_ms = 2 * delay_ms < BACKOFF_MS_MAX ? 2 * delay_ms : BACKOFF_MS_MAX;
+            back_off(all, edits, MAX_OF(delay_ms, times.retry_after_ms));
+            delay_ms = MIN_OF(2 * delay_ms, BACKOFF_MS_MAX);
             more = !all->finishing;
         }
     }
@@ -187,7 +187,7 @@ static void start_receivers(struct registry_webhooks *all)
 {
     AUTO_JSON json_t *ids = NULL;
     struct store_reader *reader = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (store_reader_open(all->c->home, &reader, &err) != ERR_OK
         || store_webhook_ids(reader, &ids, &err) != ERR_OK) {
         char reason[ERR_MSG_SIZE * 2];

@@ -10,6 +10,6 @@
 
 /* `delivery` is a result of store_webhook_next that has an entry. */
 enum err_code
-signed_post(const json_t *delivery, struct send_times *times, struct err *err) MUST_USE;
+signed_post(const json_t *delivery, struct send_times *times, struct err *err);
 
 #endif

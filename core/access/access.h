@@ -127,7 +127,7 @@ enum err_code policy_check(const struct policy *policy,
                            enum policy_action action,
                            struct policy_target target,
                            const char *name,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* The effective level on an object. On the home it is EDIT for users and trials. */
 enum permission policy_level(const struct policy *policy,

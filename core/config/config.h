@@ -38,11 +38,10 @@ struct config_file {
 enum err_code config_file_open(struct config_file *file,
                                const char *name,
                                struct str bytes,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* Takes the text in place of the present one, and parses it. */
-enum err_code config_file_replace(struct config_file *file,
-                                  struct strbuf *text,
-                                  struct err *err) MUST_USE;
+enum err_code
+config_file_replace(struct config_file *file, struct strbuf *text, struct err *err);
 /* Appends the text in the file's own encoding. */
 void config_file_encode(const struct config_file *file, struct strbuf *out);
 void config_file_fini(struct config_file *file);
@@ -66,7 +65,7 @@ struct config_path {
 enum err_code config_file_find(const struct config_file *file,
                                const char *name,
                                struct config_path *path,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 void config_path_fini(struct config_path *path);
 #define AUTO_CONFIG_PATH CLEANUP(config_path_fini)
 
@@ -95,7 +94,7 @@ struct config_change {
 enum err_code config_merge(struct config_file *file,
                            const struct config_change *changes,
                            size_t len,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* One of the tags of YAML's own types, such as !!float. */
 bool config_tag_is_standard(struct str tag);
@@ -121,7 +120,7 @@ enum err_code trial_config_merge(const char *path,
                                  struct str base,
                                  const struct config_changes *changes,
                                  struct strbuf *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* Append `wandb.config` at the point x: as the file that W&B's agent names in
  * WANDB_SWEEP_PARAM_PATH, and as the one of its ${args_json_file}. Without a template,
@@ -138,6 +137,6 @@ void trial_config_wandb(const struct sweep_spec *spec,
 enum err_code config_check(const struct sweep_spec *spec,
                            struct str base,
                            warn_fn *warn,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 #endif

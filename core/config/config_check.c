@@ -32,10 +32,7 @@ struct checker {
     size_t errors;
 };
 
-static void PRINTF_LIKE(1, 2) warn_nobody(const char *fmt, ...)
-{
-    UNUSED(fmt);
-}
+static void PRINTF_LIKE(1, 2) warn_nobody(const char *, ...) {}
 
 /* Reports the previous error, and returns the place for the next. */
 static struct err *next_error(struct checker *c)
@@ -51,8 +48,8 @@ static struct err *next_error(struct checker *c)
 /* The name in another map, or the nearest spelling; NULL if nothing is close. */
 static const char *suggest(struct checker *c, const char *name, bool misspelled_only)
 {
-    AUTO_VEC VEC(const char *) known = { 0 };
-    AUTO_VEC VEC(const char *) keys = { 0 };
+    AUTO_VEC VEC(const char *) known = {};
+    AUTO_VEC VEC(const char *) keys = {};
     const char *key = strrchr(name, '.') != NULL ? strrchr(name, '.') + 1 : name;
     AUTO_FREE char *suffix = mem_printf(".%s", name);
     if (c->names.len == 0) {
@@ -81,7 +78,7 @@ static const char *suggest(struct checker *c, const char *name, bool misspelled_
 
 static bool has_key(const struct config_file *file, const char *name)
 {
-    AUTO_CONFIG_PATH struct config_path path = { 0 };
+    AUTO_CONFIG_PATH struct config_path path = {};
     return !config_file_is_empty(file)
            && config_file_find(file, name, &path, NULL) == ERR_OK
            && path.missing == NULL;
@@ -137,13 +134,13 @@ static void check_missing(struct checker *c, const struct config_change *change)
                 "the sweep file names it",
                 file, name, nearest);
     } else if (nearest != NULL) {
-        err_set(
+        (void)err_set(
             next_error(c), ERR_INVALID,
             "%s has no '%s', did you mean '%s'? To add a key, list it in 'config.new'",
             file, name, nearest);
     } else if (!optional) {
         bool includes = has_key(c->file, "defaults.0") || has_key(c->file, "_base_");
-        err_set(
+        (void)err_set(
             next_error(c), ERR_INVALID,
             "%s has no '%s'%s; to add the key, list it in 'config.new', or pass the "
             "parameter in the command",
@@ -287,7 +284,7 @@ static void check_type(struct checker *c,
         return;
     }
     if (differs && was == TYPE_MAP) {
-        err_set(
+        (void)err_set(
             next_error(c), ERR_INVALID,
             "%s:%u: '%s' is a map, which %s would replace; name one of its keys, or "
             "list it in 'config.new'",
@@ -363,8 +360,8 @@ check_anchors(const struct checker *c, const char *name, const struct config_pat
 
 static void check_change(struct checker *c, const struct config_change *change)
 {
-    AUTO_CONFIG_PATH struct config_path path = { 0 };
-    struct err problem = { 0 };
+    AUTO_CONFIG_PATH struct config_path path = {};
+    struct err problem = {};
     if (config_file_is_empty(c->file)) {
         check_missing(c, change);
         return;
@@ -392,8 +389,8 @@ enum err_code config_check(const struct sweep_spec *spec,
                            warn_fn *warn,
                            struct err *err)
 {
-    AUTO_CONFIG_FILE struct config_file file = { 0 };
-    AUTO_CONFIG_CHANGES struct config_changes changes = { 0 };
+    AUTO_CONFIG_FILE struct config_file file = {};
+    AUTO_CONFIG_CHANGES struct config_changes changes = {};
     AUTO_FREE double *x = mem_alloc_array(spec->space->len, sizeof *x);
     struct checker c = { .spec = spec,
                          .file = &file,
@@ -407,7 +404,8 @@ enum err_code config_check(const struct sweep_spec *spec,
     for (size_t i = 0; i < spec->space->len; i++) {
         x[i] = spec->space->params[i].low;
     }
-    trial_config_changes(spec, x, &(struct command_setting){ .attempt = 1 }, &changes);
+    trial_config_changes(spec, x, &(struct command_setting){ .attempt = 1, .port = 1 },
+                         &changes);
     for (size_t i = 0; i < changes.list.len && c.errors < ERRORS_MAX; i++) {
         check_change(&c, &changes.list.ptr[i]);
     }

@@ -33,7 +33,7 @@ static bool has_extension(const char *name, const char *extensions)
 
 static enum config_format format_of(const char *name, struct str text)
 {
-    AUTO_DOCUMENT struct document doc = { 0 };
+    AUTO_DOCUMENT struct document doc = {};
     if (has_extension(name, "yaml yml toml")) {
         return has_extension(name, "toml") ? CONFIG_TOML : CONFIG_YAML;
     }
@@ -80,7 +80,7 @@ static void add_hint(struct str text, struct err *err)
                                                         : NULL;
     if (err != NULL && hint != NULL) {
         struct err cause = *err;
-        err_set(err, cause.code, "%s; %s", cause.msg, hint);
+        (void)err_set(err, cause.code, "%s; %s", cause.msg, hint);
     }
 }
 

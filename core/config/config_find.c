@@ -94,8 +94,8 @@ static enum err_code follow_key(struct search *s, uint32_t from, size_t end)
 {
     size_t used = s->steps.ptr[from].used;
     struct str key = str_sub(s->name, used, end - used);
-    struct step_stack stack = { 0 };
-    struct map_u64 seen = { 0 };
+    struct step_stack stack = {};
+    struct map_u64 seen = {};
     enum err_code code = ERR_OK;
     uint32_t value = DOC_NONE;
     vec_push(&stack.list, from);

@@ -428,7 +428,7 @@ static enum err_code read_back(const struct config_file *file,
                                const char *literal,
                                struct err *err)
 {
-    AUTO_CONFIG_PATH struct config_path path = { 0 };
+    AUTO_CONFIG_PATH struct config_path path = {};
     enum err_code code = config_file_find(file, name, &path, err);
     const struct doc_node *node = &file->doc.nodes.ptr[path.nodes.ptr[0]];
     struct str found = str_sub(file->doc.text, node->body, node->end - node->body);

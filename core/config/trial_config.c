@@ -9,6 +9,7 @@
 #include "base/num.h"
 #include "core/config/config_literal.h"
 #include "core/config/config_values.h"
+#include "core/spec/spec_continue.h"
 
 void config_changes_fini(struct config_changes *changes)
 {
@@ -35,17 +36,19 @@ static void add_param(struct config_changes *changes,
                       enum config_missing missing)
 {
     struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
-    if (!isnan(x[i])) {
-        value_print_config(space_value(space, i, x[i]), &value);
+    double v = space_at(space, i, x);
+    if (!isnan(v)) {
+        value_print_config(space_value(space, i, v), &value);
         add_change(changes, space->params[i].name, &value, missing);
     }
 }
 
 /* The sweep file passes the parameter on by its name, so it reaches the program even if
- * the config file has no such key. */
+ * the config file has no such key. Of a second stage, its source's file may have. */
 static bool is_named(const struct sweep_spec *spec, size_t param)
 {
-    return (spec->command != NULL && command_uses_param(spec->command, param))
+    return spec_is_second_stage(spec) || space_is_operand(spec->space, param)
+           || (spec->command != NULL && command_uses_param(spec->command, param))
            || config_entries_use_param(&spec->config->set, param)
            || (spec->wandb != NULL
                && config_entries_use_param(&spec->wandb->config, param));
@@ -65,7 +68,7 @@ void trial_config_changes(const struct sweep_spec *spec,
                           struct config_changes *changes)
 {
     const struct config_spec *config = spec->config;
-    for (size_t i = 0; i < spec->space->len; i++) {
+    for (size_t i = 0; i < space_len_all(spec->space); i++) {
         const char *name = spec->space->params[i].name;
         if (!config_entries_have(&config->set, name)) {
             add_param(changes, spec->space, i, x,
@@ -88,7 +91,7 @@ enum err_code trial_config_merge(const char *path,
                                  struct strbuf *out,
                                  struct err *err)
 {
-    AUTO_CONFIG_FILE struct config_file file = { 0 };
+    AUTO_CONFIG_FILE struct config_file file = {};
     enum err_code code = config_file_open(&file, path, base, err);
     if (code == ERR_OK) {
         code = config_merge(&file, changes->list.ptr, changes->list.len, err);
@@ -122,14 +125,14 @@ bool config_values_print(const struct sweep_spec *spec,
                          struct str base,
                          struct strbuf *out)
 {
-    AUTO_CONFIG_CHANGES struct config_changes changes = { 0 };
-    AUTO_CONFIG_FILE struct config_file file = { 0 };
-    struct err ignored = { 0 };
-    for (size_t i = 0; i < spec->space->len; i++) {
+    AUTO_CONFIG_CHANGES struct config_changes changes = {};
+    AUTO_CONFIG_FILE struct config_file file = {};
+    struct err ignored = {};
+    for (size_t i = 0; i < space_len_all(spec->space); i++) {
         const struct param *param = &spec->space->params[i];
         struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
         /* Trials in which it is inactive get the value of the base file. */
-        if (param->when != NULL
+        if (space_condition(spec->space, i) != NULL
             || config_entries_have(&spec->config->set, param->name)) {
             continue;
         }
@@ -163,7 +166,7 @@ static void wandb_values(const struct sweep_spec *spec,
                          struct config_changes *values)
 {
     if (spec->wandb == NULL || !spec->wandb->has_config) {
-        for (size_t i = 0; i < spec->space->len; i++) {
+        for (size_t i = 0; i < space_len_all(spec->space); i++) {
             add_param(values, spec->space, i, x, CONFIG_MISSING_ADDED);
         }
         return;
@@ -183,7 +186,7 @@ void trial_config_wandb(const struct sweep_spec *spec,
                         struct strbuf *yaml,
                         struct strbuf *json)
 {
-    AUTO_CONFIG_CHANGES struct config_changes values = { 0 };
+    AUTO_CONFIG_CHANGES struct config_changes values = {};
     wandb_values(spec, x, setting, &values);
     strbuf_adds(yaml, "wandb_version: 1\n\n");
     strbuf_addc(json, '{');

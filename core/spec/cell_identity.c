@@ -46,11 +46,11 @@ static void put_command_and_params(const struct sweep_spec *spec,
                                    json_t *parts)
 {
     const struct space *space = spec->space;
-    AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
-    AUTO_FREE bool *varies = mem_alloc_array(space->len, sizeof *varies);
+    AUTO_FREE double *x = mem_alloc_array(space_len_all(space), sizeof *x);
+    AUTO_FREE bool *varies = mem_alloc_array(space_len_all(space), sizeof *varies);
     bool gets_all = (spec->config != NULL && !has_digest) || spec->wandb != NULL
                     || spec_uses(spec, PLACEHOLDER_ARGS_JSON_FILE);
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         const struct param *param = &space->params[i];
         AUTO_STRBUF struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
         x[i] = is_never_active(param) ? (double)NAN : param->low;

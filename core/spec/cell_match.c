@@ -54,8 +54,8 @@ void cells_match(struct cell_match *file,
                  size_t stored_len)
 {
     AUTO_FREE struct group *all = mem_alloc_array(file_len, sizeof *all);
-    CLEANUP(map_str_fini) struct map_str groups = { 0 };
-    CLEANUP(map_str_fini) struct map_str current = { 0 };
+    CLEANUP(map_str_fini) struct map_str groups = {};
+    CLEANUP(map_str_fini) struct map_str current = {};
     for (size_t i = 0; i < file_len; i++) {
         const struct group *before =
             map_str_set(&groups, str_from(file[i].identity), &all[i]);

@@ -75,11 +75,12 @@ static void flush_literal(struct builder *b)
 static enum err_code unknown_name(const struct builder *b, struct str name)
 {
     const struct command_names *names = b->names;
-    AUTO_VEC VEC(const char *) known = { 0 };
+    AUTO_VEC VEC(const char *) known = {};
     for (size_t i = 0; names->declared != NULL && i < names->declared_len; i++) {
         vec_push(&known, names->declared[i].name);
     }
-    for (size_t i = 0; names->declared == NULL && i < names->space->len; i++) {
+    for (size_t i = 0; names->declared == NULL && i < space_len_all(names->space);
+         i++) {
         vec_push(&known, names->space->params[i].name);
     }
     for (size_t i = 0; names->inputs != NULL && i < names->inputs->len; i++) {
@@ -183,19 +184,21 @@ static enum err_code add_space_param(struct builder *b, struct str whole)
 {
     enum piece_format format = str_ends(whole, STR_LIT(":json"))   ? PIECE_JSON
                                : str_ends(whole, STR_LIT(":repr")) ? PIECE_REPR
+                               : str_ends(whole, STR_LIT(":args")) ? PIECE_ARGS
                                                                    : PIECE_TEXT;
     struct str name =
         format == PIECE_TEXT ? whole : str_sub(whole, 0, whole.len - strlen(":json"));
-    for (size_t i = 0; i < b->names->space->len; i++) {
+    for (size_t i = 0; i < space_len_all(b->names->space); i++) {
         const struct param *param = &b->names->space->params[i];
         if (!str_eq_c(name, param->name)) {
             continue;
         }
-        if (param->when != NULL && b->group < 0) {
+        const struct expr *when = space_condition(b->names->space, i);
+        if (when != NULL && b->group < 0) {
             return err_set(b->err, ERR_INVALID,
                            "'{%s}' is not always active (when: %s); put it in an "
                            "optional group: [ … {%s} … ]",
-                           param->name, expr_text(param->when), param->name);
+                           param->name, expr_text(when), param->name);
         }
         return add_value(b, (struct piece){ .param = (int32_t)i, .format = format },
                          whole);
@@ -218,8 +221,8 @@ static enum err_code add_declared(struct builder *b, struct str name)
         }
     }
     AUTO_FREE char *text = mem_strndup(name.ptr, name.len);
-    return space_find(b->names->space, text) >= 0 ? unknown_name(b, name)
-                                                  : add_placeholder(b, name);
+    return space_find_all(b->names->space, text) >= 0 ? unknown_name(b, name)
+                                                      : add_placeholder(b, name);
 }
 
 /* rest begins behind a '{'; *used_out counts the bytes up to and with '}'. */
@@ -344,6 +347,14 @@ enum err_code command_add_word(struct command_template *command,
     }
     strbuf_fini(&b.literal);
     word.len = command->pieces.len - word.first;
+    for (size_t k = 0; k < word.len && code == ERR_OK; k++) {
+        if (command->pieces.ptr[word.first + k].format == PIECE_ARGS && word.len > 1
+            && !shell) {
+            code = err_set(err, ERR_INVALID,
+                           "'{NAME:args}' must be an argument of its own, as in "
+                           "'--hidden {hidden:args}'");
+        }
+    }
     vec_push(&command->words, word);
     command->next = shell_next(command->next, text);
     if (group >= command->groups) {

@@ -2,8 +2,9 @@
 /* command.h – a command line with places for parameters, and its expansion to argv.
  *
  * Made from `command:` of a sweep file (a string split as a POSIX shell splits words,
- * or a list) or from the command of an MLproject entry point. A value is always inside
- * one word, and where that word is text for a shell (`bash -c TEXT`), quoted there.
+ * or a list) or from the command of an MLproject entry point. Only {name:args} makes
+ * several words of a value, and where that word is text for a shell (`bash -c TEXT`),
+ * quoted there.
  */
 #ifndef CORE_SPEC_COMMAND_H
 #define CORE_SPEC_COMMAND_H
@@ -52,6 +53,13 @@ void command_destroy(struct command_template *command);
 size_t command_words_len(const struct command_template *command);
 const char *command_word(const struct command_template *command, size_t i);
 
+/* Rewrites a command line so that appended arguments reach its program, see
+ * shell_arguments.h. */
+enum err_code command_line_forward(struct strbuf *line, struct err *err);
+/* The error of that for a parsed command. */
+enum err_code command_check_forward(const struct command_template *command,
+                                    struct err *err);
+
 /* True when both were made of the same words and would expand alike. */
 bool command_eq(const struct command_template *a, const struct command_template *b);
 
@@ -62,11 +70,13 @@ bool command_eq(const struct command_template *a, const struct command_template 
     X(TRIAL, "trial")                                                                  \
     X(REPEAT, "repeat")                                                                \
     X(ATTEMPT, "attempt")                                                              \
+    X(PORT, "port")                                                                    \
     X(RUN_ID, "run_id")                                                                \
     X(ARTIFACTS, "artifacts")                                                          \
     X(CHECKPOINT_DIR, "checkpoint_dir")                                                \
     X(CONFIG, "config")                                                                \
     X(ARGS_JSON_FILE, "args_json_file")                                                \
+    X(MODEL_FILE, "model_file")                                                        \
     X(LATEST_CHECKPOINT, "latest_checkpoint")
 #define PLACEHOLDER_ENUM(suffix, name) PLACEHOLDER_##suffix,
 enum placeholder {
@@ -87,17 +97,20 @@ bool command_uses(const struct command_template *command, enum placeholder place
 void command_drop_appended(struct command_template *command);
 
 /* What a command depends on besides its trial's point. A placeholder whose value is
- * unknown (NULL, or attempt 0), as in a preview, stays in the command as `{name}`. */
+ * unknown (NULL, or attempt or port 0), as in a preview, stays in the command as
+ * `{name}`. */
 struct command_setting {
     const char *folder; /* relative values of type `path` are put behind it; NULL: left
                            as they are */
     uint32_t seed;
     uint32_t number; /* of the run (core/repeat.h), for {trial} and {repeat} */
     uint32_t attempt;
+    uint16_t port;
     const char *run_id;
     const char *artifacts;
     const char *checkpoint_dir;
     const char *latest_checkpoint; /* NULL: it is empty, and drops its optional group */
+    const char *model_file;        /* of the trial that is continued */
     const char *config;
     const char *args_json_file;
     const char *const *inputs; /* the path of each input, in the order of the file */
@@ -106,7 +119,6 @@ struct command_setting {
 /* Fills in the point x; `setting` may be NULL. The result is the caller's: free with
  * argv_fini. ERR_TOOBIG when it would not fit COMMAND_BYTES_MAX; ERR_INVALID when a
  * value could be code for a shell in the command. */
-MUST_USE
 enum err_code command_expand(const struct command_template *command,
                              const struct space *space,
                              const double *x,

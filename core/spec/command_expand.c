@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/text.h"
+#include "base/yaml.h"
 #include "core/repeat.h"
 #include "core/spec/command_internal.h"
 #include "core/spec/point.h"
@@ -17,16 +18,21 @@
 #include <math.h>
 #include <string.h>
 
+static struct value value_at(const struct command_place *place, int32_t param)
+{
+    size_t i = (size_t)param;
+    return space_value(place->space, i, space_at(place->space, i, place->x));
+}
+
 /* Inactive, or the choice that says "without". */
 static bool is_nothing(const struct command_place *place, const struct piece *piece)
 {
-    size_t i = (size_t)piece->param;
     if (piece->placeholder == PLACEHOLDER_LATEST_CHECKPOINT) {
         return place->setting.latest_checkpoint == NULL;
     }
     return piece->param >= 0
-           && (isnan(place->x[i])
-               || space_value(place->space, i, place->x[i]).kind == VALUE_NULL);
+           && (value_at(place, piece->param).kind == VALUE_NONE
+               || value_at(place, piece->param).kind == VALUE_NULL);
 }
 
 /* Marks the groups in which some parameter is nothing. A flag that is not passed says
@@ -51,10 +57,11 @@ static void print_param(const struct piece *piece,
                         struct strbuf *out)
 {
     size_t i = (size_t)piece->param;
-    struct value value = space_value(place->space, i, place->x[i]);
+    struct value value = value_at(place, piece->param);
     switch (piece->format) {
     case PIECE_TEXT:
-        point_print_value(place->space, i, place->x[i], out);
+    case PIECE_ARGS:
+        point_print_value(place->space, i, space_at(place->space, i, place->x), out);
         return;
     case PIECE_JSON:
         value_print_json(value, out);
@@ -96,6 +103,8 @@ static bool print_placeholder(enum placeholder placeholder,
         return print_number(run_of_number(setting->number).run, out);
     case PLACEHOLDER_ATTEMPT:
         return setting->attempt > 0 && print_number(setting->attempt, out);
+    case PLACEHOLDER_PORT:
+        return setting->port > 0 && print_number(setting->port, out);
     case PLACEHOLDER_RUN_ID:
         return print_known(setting->run_id, out);
     case PLACEHOLDER_ARTIFACTS:
@@ -106,6 +115,8 @@ static bool print_placeholder(enum placeholder placeholder,
         return print_known(setting->config, out);
     case PLACEHOLDER_ARGS_JSON_FILE:
         return print_known(setting->args_json_file, out);
+    case PLACEHOLDER_MODEL_FILE:
+        return print_known(setting->model_file, out);
     case PLACEHOLDER_LATEST_CHECKPOINT:
         return print_known(text_or(setting->latest_checkpoint, ""), out);
     case PLACEHOLDER_NONE:
@@ -129,13 +140,12 @@ bool command_piece_text(const struct piece *piece,
     if (placeholder && print_placeholder(piece->placeholder, &place->setting, out)) {
         return true;
     }
-    if (piece->param >= 0 && !isnan(place->x[piece->param])) {
+    if (piece->param >= 0 && value_at(place, piece->param).kind != VALUE_NONE) {
         print_param(piece, place, out);
         return true;
     }
-    /* The parser lets no other parameter be inactive than one with a default. */
-    ASSERT(piece->literal != NULL);
-    strbuf_adds(out, piece->literal);
+    /* A parameter without a default gets here only if it is undefined, as 0 / 0 is. */
+    strbuf_adds(out, text_or(piece->literal, "nan"));
     return !placeholder;
 }
 
@@ -145,6 +155,59 @@ static struct str path_of(struct str text)
     return str_starts(text, STR_LIT("file://")) ? str_sub(text, 7, SIZE_MAX) : text;
 }
 
+/* Appends the items of a list, or the words of another value, each followed by NUL. */
+static void split_value(struct value value, struct strbuf *out)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(COMMAND_BYTES_MAX);
+    AUTO_YAML struct yaml_node *list = nullptr;
+    value_print(value, &text);
+    if (value.kind == VALUE_LIST
+        && yaml_parse(text.ptr, text.len, "", &list, nullptr) == ERR_OK) {
+        for (size_t i = 0; i < list->len; i++) {
+            strbuf_add(out, list->items[i]->text, list->items[i]->text_len + 1);
+        }
+        return;
+    }
+    for (struct str rest = strbuf_str(&text), word;
+         str_split_next(&rest, ' ', &word);) {
+        if (word.len > 0) {
+            strbuf_add_str(out, word);
+            strbuf_addc(out, '\0');
+        }
+    }
+}
+
+static enum err_code quote_value(enum shell_place place,
+                                 struct str value,
+                                 struct strbuf *out,
+                                 struct err *err)
+{
+    return shell_quote(place, value, out)
+               ? ERR_OK
+               : err_set(err, ERR_INVALID,
+                         "a shell could read the value '%.*s' as code in this command",
+                         STR_ARG(str_sub(value, 0, 60)));
+}
+
+/* Separates the arguments by NUL, or by spaces for a shell. */
+static enum err_code print_arguments(const struct piece *piece,
+                                     const struct command_place *place,
+                                     struct strbuf *out,
+                                     struct err *err)
+{
+    AUTO_STRBUF struct strbuf items = STRBUF_INIT(COMMAND_BYTES_MAX);
+    enum err_code code = ERR_OK;
+    split_value(value_at(place, piece->param), &items);
+    for (size_t at = 0; at < items.len && code == ERR_OK;
+         at += strlen(items.ptr + at) + 1) {
+        if (at > 0) {
+            strbuf_addc(out, piece->place == SHELL_NOT ? '\0' : ' ');
+        }
+        code = quote_value(piece->place, str_from(items.ptr + at), out, err);
+    }
+    return code;
+}
+
 static enum err_code print_piece(const struct piece *piece,
                                  const struct command_place *place,
                                  struct strbuf *out,
@@ -152,6 +215,9 @@ static enum err_code print_piece(const struct piece *piece,
 {
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(COMMAND_BYTES_MAX);
     struct strbuf AUTO_STRBUF full = STRBUF_INIT(COMMAND_BYTES_MAX);
+    if (piece->format == PIECE_ARGS) {
+        return print_arguments(piece, place, out, err);
+    }
     bool known = command_piece_text(piece, place, &text);
     struct str value = strbuf_str(&text);
     if (piece->path) {
@@ -162,17 +228,16 @@ static enum err_code print_piece(const struct piece *piece,
         strbuf_addf(&full, "%s/%.*s", place->setting.folder, STR_ARG(value));
         value = strbuf_str(&full);
     }
-    if (!shell_quote(known ? piece->place : SHELL_NOT, value, out)) {
-        return err_set(err, ERR_INVALID,
-                       "a shell could read the value '%.60s' as code in this command",
-                       strbuf_cstr(&text));
-    }
-    return ERR_OK;
+    return quote_value(known ? piece->place : SHELL_NOT, value, out, err);
 }
 
 /* One allocation: the pointers, then the words' bytes. */
-static struct argv make_argv(const struct strbuf *bytes, size_t len)
+static struct argv make_argv(const struct strbuf *bytes)
 {
+    size_t len = 0;
+    for (size_t i = 0; i < bytes->len; i++) {
+        len += bytes->ptr[i] == '\0';
+    }
     size_t table = (len + 1) * sizeof(char *);
     char *memory = mem_alloc(table + bytes->len);
     struct argv argv = { .words = (char **)(void *)memory, .len = len };
@@ -191,20 +256,17 @@ static bool flag_is_set(const struct command_template *command,
                         const struct word *word,
                         const struct command_place *place)
 {
-    size_t i = (size_t)command->pieces.ptr[word->first].param;
-    struct value value = space_value(place->space, i, place->x[i]);
+    struct value value = value_at(place, command->pieces.ptr[word->first].param);
     return value.kind == VALUE_BOOL && value.as.boolean;
 }
 
 static enum err_code print_words(const struct command_template *command,
                                  const struct command_place *place,
                                  struct strbuf *bytes,
-                                 size_t *len_out,
                                  struct err *err)
 {
     bool *AUTO_FREE dropped =
         mem_alloc_array((size_t)command->groups + 1, sizeof(bool));
-    size_t len = 0;
     find_dropped(command, place, dropped);
     for (size_t i = 0; i < command->words.len; i++) {
         const struct word *word = &command->words.ptr[i];
@@ -212,6 +274,7 @@ static enum err_code print_words(const struct command_template *command,
             || (word->flag && !flag_is_set(command, word, place))) {
             continue;
         }
+        size_t start = bytes->len;
         if (word->flag) {
             strbuf_adds(bytes, command->pieces.ptr[word->first].literal);
         }
@@ -222,10 +285,12 @@ static enum err_code print_words(const struct command_template *command,
                 return code;
             }
         }
-        strbuf_addc(bytes, '\0');
-        len++;
+        /* An empty list gives no argument. */
+        if (bytes->len > start || word->len != 1
+            || command->pieces.ptr[word->first].format != PIECE_ARGS) {
+            strbuf_addc(bytes, '\0');
+        }
     }
-    *len_out = len;
     return ERR_OK;
 }
 
@@ -241,8 +306,7 @@ enum err_code command_expand(const struct command_template *command,
     if (setting != NULL) {
         place.setting = *setting;
     }
-    size_t len = 0;
-    enum err_code code = print_words(command, &place, &bytes, &len, err);
+    enum err_code code = print_words(command, &place, &bytes, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -250,7 +314,7 @@ enum err_code command_expand(const struct command_template *command,
         return err_set(err, ERR_TOOBIG, "the command is longer than %zu bytes",
                        COMMAND_BYTES_MAX);
     }
-    *argv_out = make_argv(&bytes, len);
+    *argv_out = make_argv(&bytes);
     return ERR_OK;
 }
 
@@ -326,12 +390,12 @@ void command_files(const struct command_template *command,
         if (param == NULL) {
             add_file(str_from(piece->literal), out);
         } else if (x != NULL) {
-            struct strbuf AUTO_STRBUF text = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+            struct strbuf AUTO_STRBUF text = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
             point_print_value(space, (size_t)piece->param, x[piece->param], &text);
             add_file(strbuf_str(&text), out);
         }
         for (size_t k = 0; x == NULL && param != NULL && k < param->items_len; k++) {
-            struct strbuf AUTO_STRBUF text = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+            struct strbuf AUTO_STRBUF text = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
             value_print(param->items[k], &text);
             add_file(strbuf_str(&text), out);
         }
@@ -341,5 +405,5 @@ void command_files(const struct command_template *command,
 void argv_fini(struct argv *argv)
 {
     mem_free(argv->words);
-    *argv = (struct argv){ 0 };
+    *argv = (struct argv){};
 }

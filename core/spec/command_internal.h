@@ -30,7 +30,6 @@ void split_words_add(struct split_words *words, const char *text, size_t at);
 
 /* Splits as a POSIX shell does, without expanding anything; operators of the shell are
  * errors. *at_out is the offset an error is about. */
-MUST_USE
 enum err_code split_command(struct str text,
                             struct split_words *words_out,
                             size_t *at_out,
@@ -38,11 +37,13 @@ enum err_code split_command(struct str text,
 
 /* ---- templates ---- */
 
-/* How a parameter's value is spelled: {name}, {name:json} or {name:repr}. */
+/* How a parameter's value is spelled: {name}, {name:json}, {name:repr} or {name:args}.
+ */
 enum piece_format {
     PIECE_TEXT,
     PIECE_JSON,
-    PIECE_REPR
+    PIECE_REPR,
+    PIECE_ARGS
 };
 
 /* A literal, a parameter's value or a placeholder. */
@@ -92,7 +93,6 @@ struct command_names {
 struct command_template *command_create(void);
 
 /* Appends a word. The error's message has no position. */
-MUST_USE
 enum err_code command_add_word(struct command_template *command,
                                const struct command_names *names,
                                const char *text,
@@ -100,7 +100,6 @@ enum err_code command_add_word(struct command_template *command,
                                struct err *err);
 
 /* Appends a word that no shell reads and that may name conditional parameters. */
-MUST_USE
 enum err_code command_add_text(struct command_template *command,
                                const struct command_names *names,
                                struct str text,

@@ -41,7 +41,7 @@ static bool read_list(struct command_source *source)
 static bool read_words(struct command_source *source)
 {
     struct spec_item item = source->item;
-    struct err problem = { 0 };
+    struct err problem = {};
     const char *text = NULL;
     size_t at = 0;
     if (item.node->kind == YAML_SEQ) {
@@ -51,9 +51,16 @@ static bool read_words(struct command_source *source)
         return spec_fail(
             item, "'%s' must be a string or a list of arguments, not a map", item.name);
     }
-    return spec_text(item, &text)
-           && (split_command(str_from(text), &source->words, &at, &problem) == ERR_OK
-               || spec_fail_at(item, at, problem.msg));
+    if (!spec_text(item, &text)) {
+        return false;
+    }
+    /* No shell sets the variable of `NAME=value program`. */
+    size_t name_len = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+    if (name_len > 0 && text[name_len] == '=') {
+        split_words_add(&source->words, "env", 0);
+    }
+    return split_command(str_from(text), &source->words, &at, &problem) == ERR_OK
+           || spec_fail_at(item, at, problem.msg);
 }
 
 static void add_bracket(struct command_template *command, const char *text)
@@ -115,7 +122,7 @@ static bool take_word(const struct command_source *source,
         add_bracket(command, text);
         return true;
     }
-    struct err problem = { 0 };
+    struct err problem = {};
     return command_add_word(command, names, text, group->current, &problem) == ERR_OK
            || fail_word(source, i, problem.msg);
 }

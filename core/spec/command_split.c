@@ -6,8 +6,11 @@
 
 #include "base/ascii.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/owned.h"
+#include "base/shell_word.h"
 #include "base/strbuf.h"
+#include "core/spec/shell_arguments.h"
 
 #include <string.h>
 
@@ -182,6 +185,44 @@ enum err_code split_command(struct str text,
                           .err = err };
     enum err_code code = split_all(&s, words_out);
     strbuf_fini(&s.word);
-    *at_out = s.at < text.len ? s.at : text.len;
+    *at_out = MIN_OF(s.at, text.len);
+    return code;
+}
+
+enum err_code command_line_forward(struct strbuf *line, struct err *err)
+{
+    CLEANUP(split_words_fini) struct split_words split = {};
+    AUTO_VEC VEC(const char *) words = {};
+    struct shell_forward forward = {};
+    size_t at = 0;
+    enum err_code code = split_command(strbuf_str(line), &split, &at, err);
+    for (size_t i = 0; i < split.list.len; i++) {
+        vec_push(&words, split.list.ptr[i].text);
+    }
+    code =
+        code == ERR_OK ? shell_forward_find(words.ptr, words.len, &forward, err) : code;
+    if (forward.text != nullptr) {
+        words.ptr[forward.at] = forward.text;
+        strbuf_reset(line);
+        for (size_t i = 0; i < words.len; i++) {
+            strbuf_adds(line, i > 0 ? " " : "");
+            shell_word_add(words.ptr[i], "\n", line);
+        }
+    }
+    strbuf_adds(line, forward.needs_name ? " " SHELL_FORWARD_NAME : "");
+    mem_free(forward.text);
+    return code;
+}
+
+enum err_code command_check_forward(const struct command_template *command,
+                                    struct err *err)
+{
+    AUTO_VEC VEC(const char *) words = {};
+    struct shell_forward forward;
+    for (size_t i = 0; i < command_words_len(command); i++) {
+        vec_push(&words, command_word(command, i));
+    }
+    enum err_code code = shell_forward_find(words.ptr, words.len, &forward, err);
+    mem_free(forward.text);
     return code;
 }

@@ -119,7 +119,7 @@ static bool is_reference(const struct command_names *names, struct str text)
     struct str name = str_sub(text, 1, text.len - 2);
     bool found = placeholder_find(name) != PLACEHOLDER_NONE
                  || input_list_find(names->inputs, name) != NULL;
-    for (size_t i = 0; i < space->len && !found; i++) {
+    for (size_t i = 0; i < space_len_all(space) && !found; i++) {
         const char *known = space->params[i].name;
         found = str_eq_c(name, known)
                 || (name.len > 2 && str_nearest(name, &known, 1) != NULL);
@@ -141,7 +141,7 @@ static bool add_scalar(const struct parser *p, struct spec_item item, const char
         return true;
     }
     AUTO_STRBUF struct strbuf escaped = STRBUF_INIT(2 * text.len);
-    struct err problem = { 0 };
+    struct err problem = {};
     escape_interpolations(text, &escaped);
     return command_add_text(p->value->words, &p->names, strbuf_str(&escaped), &problem)
                == ERR_OK
@@ -207,10 +207,13 @@ value_template_parse(struct spec_item item, const struct space *space, bool whol
 
 /* ---- printing and expanding ---- */
 
-static bool names_inactive(const struct piece *pieces, size_t len, const double *x)
+static bool names_inactive(const struct piece *pieces,
+                           size_t len,
+                           const struct command_place *place)
 {
     for (size_t i = 0; i < len; i++) {
-        if (pieces[i].param >= 0 && isnan(x[pieces[i].param])) {
+        if (pieces[i].param >= 0
+            && isnan(space_at(place->space, (size_t)pieces[i].param, place->x))) {
             return true;
         }
     }
@@ -220,7 +223,8 @@ static bool names_inactive(const struct piece *pieces, size_t len, const double 
 static bool is_number(enum placeholder placeholder)
 {
     return placeholder == PLACEHOLDER_SEED || placeholder == PLACEHOLDER_TRIAL
-           || placeholder == PLACEHOLDER_REPEAT || placeholder == PLACEHOLDER_ATTEMPT;
+           || placeholder == PLACEHOLDER_REPEAT || placeholder == PLACEHOLDER_ATTEMPT
+           || placeholder == PLACEHOLDER_PORT;
 }
 
 static void expand_word(const struct piece *pieces,
@@ -232,7 +236,8 @@ static void expand_word(const struct piece *pieces,
     bool known = true;
     if (len == 1 && pieces->param >= 0 && pieces->format == PIECE_TEXT) {
         size_t i = (size_t)pieces->param;
-        value_print_config(space_value(place->space, i, place->x[i]), out);
+        value_print_config(
+            space_value(place->space, i, space_at(place->space, i, place->x)), out);
         return;
     }
     for (size_t i = 0; i < len; i++) {
@@ -258,7 +263,7 @@ static bool print_tokens(const struct value_template *value,
                                       : NULL;
         const struct piece *pieces =
             word != NULL ? &value->words->pieces.ptr[word->first] : NULL;
-        if (word != NULL && names_inactive(pieces, word->len, place->x)) {
+        if (word != NULL && names_inactive(pieces, word->len, place)) {
             continue;
         }
         strbuf_adds(out, after_item && token->kind != TOKEN_CLOSE ? ", " : "");

@@ -47,7 +47,7 @@ void env_texts_fini(struct env_texts *texts)
         mem_free(texts->items[i]);
     }
     mem_free(texts->items);
-    *texts = (struct env_texts){ 0 };
+    *texts = (struct env_texts){};
 }
 
 void env_python_fini(struct env_python *python)
@@ -55,7 +55,7 @@ void env_python_fini(struct env_python *python)
     mem_free(python->version);
     env_texts_fini(&python->build);
     env_texts_fini(&python->needed);
-    *python = (struct env_python){ 0 };
+    *python = (struct env_python){};
 }
 
 static void docker_fini(struct env_docker *docker)
@@ -71,7 +71,7 @@ static void docker_fini(struct env_docker *docker)
     mem_free(docker->mounts);
     mem_free(docker->variables);
     mem_free(docker->image);
-    *docker = (struct env_docker){ 0 };
+    *docker = (struct env_docker){};
 }
 
 void env_source_fini(struct env_source *source)
@@ -79,14 +79,14 @@ void env_source_fini(struct env_source *source)
     mem_free(source->file);
     env_python_fini(&source->python);
     docker_fini(&source->docker);
-    *source = (struct env_source){ 0 };
+    *source = (struct env_source){};
 }
 
 void env_options_fini(struct env_options *options)
 {
     env_texts_fini(&options->find_links);
     mem_free(options->install);
-    *options = (struct env_options){ 0 };
+    *options = (struct env_options){};
 }
 
 /* ---- printing ---- */
@@ -200,7 +200,7 @@ void env_print(const struct env_source *source,
 
 bool env_source_eq(const struct env_source *a, const struct env_source *b)
 {
-    const struct env_options none = { 0 };
+    const struct env_options none = {};
     struct strbuf AUTO_STRBUF left = STRBUF_INIT(YAML_BYTES_MAX);
     struct strbuf AUTO_STRBUF right = STRBUF_INIT(YAML_BYTES_MAX);
     env_print(a, &none, &left);

@@ -102,7 +102,6 @@ void env_read(struct spec_item item,
 void env_read_mlproject(struct spec_item root, struct env_source *source);
 
 /* A python_env.yaml. */
-MUST_USE
 enum err_code env_parse_python(const char *text,
                                size_t len,
                                const char *source,
@@ -111,7 +110,6 @@ enum err_code env_parse_python(const char *text,
 
 /* A conda.yaml: checks that it is one, and adds the lines of its pip section to `pip`,
  * which may be NULL. conda reads the rest. */
-MUST_USE
 enum err_code env_parse_conda(const char *text,
                               size_t len,
                               const char *source,

@@ -133,7 +133,7 @@ static void read_mount_options(struct spec_item item, struct env_mount *mount)
         return;
     }
     struct str rest = str_from(colon + 1);
-    struct str option = { 0 };
+    struct str option = {};
     while (str_split_next(&rest, ',', &option)) {
         bool read_only = str_eq_c(option, "ro");
         /* The last three mean nothing on Linux. */

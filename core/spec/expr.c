@@ -8,7 +8,9 @@
 #include "core/spec/expr.h"
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "core/spec/expr_internal.h"
+#include "core/spec/logscale.h"
 
 #include <float.h>
 #include <math.h>
@@ -20,6 +22,8 @@
 #define GRID_ROUNDING 5e-12
 /* Whole numbers up to here are exact. */
 #define WHOLE_MAX 0x1p53
+/* A result with no more digits, up to rounding, is taken to be that decimal. */
+#define DECIMAL_DIGITS 9
 
 /* What stands on the stack. */
 struct operand {
@@ -57,7 +61,7 @@ static struct operand load_param(const struct space *space, uint32_t i, double v
     if (!value_number(value, &number)) {
         return (struct operand){ value, CHOICE_AWAY };
     }
-    bool rounded = param->grid != 0 && number != nearbyint(number) && !space->old_rules;
+    bool rounded = param->grid != 0 && number != nearbyint(number);
     return of_number(number, rounded ? GRID_ROUNDING * fabs(number) : 0.0);
 }
 
@@ -79,7 +83,7 @@ static struct operand eval_logic(enum opcode op, struct operand a, struct operan
     if (is_unknown(a) || is_unknown(b)) {
         return unknown;
     }
-    return of_bool(!decides, a.slack < b.slack ? a.slack : b.slack);
+    return of_bool(!decides, MIN_OF(a.slack, b.slack));
 }
 
 static double calculate(enum opcode op, double a, double b)
@@ -116,8 +120,53 @@ slack_of(enum opcode op, struct operand a, struct operand b, double result)
     return of_x + of_y + of_result;
 }
 
+/* As in Python, the remainder has the sign of the divisor. 0.3 % 0.1 is 0. */
+static struct operand eval_modulo(enum opcode op, struct operand a, struct operand b)
+{
+    double x = a.value.as.real;
+    double y = b.value.as.real;
+    double rest = fmod(x, y);
+    rest += rest != 0 && (rest < 0) != (y < 0) ? y : 0;
+    double slack = slack_of(OP_MUL, of_number(nearbyint(x / y), 0), b, x) + a.slack
+                   + (x == nearbyint(x) ? 0 : ROUNDING * fabs(x));
+    rest = fabs(rest) <= slack || fabs(y - rest) <= slack ? 0 : rest;
+    return op == OP_MOD ? of_number(rest, slack)
+                        : of_number(y == 0 ? x / y : nearbyint((x - rest) / y), 0);
+}
+
+/* Without libm's pow, whose last bit depends on the machine. */
+static struct operand eval_power(struct operand a, struct operand b)
+{
+    double x = a.value.as.real;
+    double y = b.value.as.real;
+    double result = 1;
+    double logarithm = x != 0 && isfinite(x) ? logscale_log(fabs(x)) : 0;
+    if (y == nearbyint(y) && fabs(y) <= WHOLE_MAX) {
+        double square = x;
+        for (uint64_t bits = (uint64_t)fabs(y); bits > 0; bits >>= 1) {
+            result *= (bits & 1) != 0 ? square : 1;
+            square *= square;
+        }
+        result = y < 0 ? 1 / result : result;
+    } else if (x > 0 && isfinite(x * y)) {
+        result = logscale_exp(y * logarithm);
+    } else {
+        result = x == 0 && y > 0 ? 0 : (double)NAN;
+    }
+    if (x == 0 || !isfinite(result)
+        || (y >= 0 && slack_of(OP_MUL, a, b, result) == 0)) {
+        return of_number(result, 0);
+    }
+    double share = fabs(y) * (a.slack / fabs(x) + 2 * ROUNDING) + 8 * ROUNDING
+                   + fabs(logarithm) * (b.slack + 8 * ROUNDING * fabs(y));
+    return of_number(result, share * fabs(result));
+}
+
 static struct operand eval_arith(enum opcode op, struct operand a, struct operand b)
 {
+    if (op > OP_DIV) {
+        return op == OP_POW ? eval_power(a, b) : eval_modulo(op, a, b);
+    }
     if (op == OP_DIV && b.slack > 0.0 && fabs(b.value.as.real) <= b.slack) {
         b.value.as.real = 0.0; /* as exact decimals have it */
     }
@@ -158,6 +207,9 @@ static struct operand eval_binary(enum opcode op, struct operand a, struct opera
     if (op == OP_AND || op == OP_OR) {
         return eval_logic(op, a, b);
     }
+    if (op == OP_WHEN) {
+        return is_bool(b.value, true) ? a : unknown;
+    }
     if (is_unknown(a) || is_unknown(b)) {
         return unknown;
     }
@@ -178,7 +230,7 @@ eval_in(const struct expr *expr, const struct instr *instr, struct operand a)
         if (is_bool(equal.value, true)) {
             return equal;
         }
-        away = equal.slack < away ? equal.slack : away;
+        away = MIN_OF(equal.slack, away);
     }
     return of_bool(false, away);
 }
@@ -218,9 +270,6 @@ static inline size_t execute(const struct expr *expr,
         ASSERT(depth >= 2);
         depth--;
         stack[depth - 1] = eval_binary(instr->op, stack[depth - 1], stack[depth]);
-        if (space->old_rules && instr->op >= OP_ADD) {
-            stack[depth - 1].slack = 0.0;
-        }
     }
     return depth;
 }
@@ -275,6 +324,36 @@ double expr_excess(const struct expr *expr, const struct space *space, const dou
 {
     struct operand result = evaluate(expr, space, x);
     return is_bool(result.value, true) ? result.slack : 0.0;
+}
+
+double expr_number(const struct expr *expr, const struct space *space, const double *x)
+{
+    struct operand result = evaluate(expr, space, x);
+    if (is_unknown(result)) {
+        return (double)NAN;
+    }
+    double number = result.value.as.real;
+    return fabs(number) <= result.slack
+               ? 0
+               : space_shorten(number, DECIMAL_DIGITS, result.slack);
+}
+
+bool expr_is_integer(const struct expr *expr)
+{
+    return expr->is_integer;
+}
+
+const struct expr *expr_first_condition(const struct expr *expr,
+                                        const struct space *space)
+{
+    for (size_t i = 0; i < expr->program.len; i++) {
+        const struct instr *instr = &expr->program.ptr[i];
+        if ((instr->op == OP_PARAM || instr->op == OP_WHEN)
+            && space->params[instr->arg].when != nullptr) {
+            return space->params[instr->arg].when;
+        }
+    }
+    return nullptr;
 }
 
 int32_t expr_first_outside(const struct expr *expr, const bool *set)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* expr.h – the expressions of `when` and `forbid`.
+/* expr.h – the expressions of `when`, `forbid` and `value`.
  *
- * comparison, and/or/not, in [list], + - * /, parentheses. Three-valued: what touches
- * an inactive parameter is unknown. An expression is immutable once parsed and may be
- * shared between threads.
+ * comparison, and/or/not, in [list], + - * / // % **, parentheses. Three-valued: what
+ * touches an inactive parameter is unknown. An expression is immutable once parsed and
+ * may be shared between threads.
  */
 #ifndef CORE_SPEC_EXPR_H
 #define CORE_SPEC_EXPR_H
@@ -27,12 +27,30 @@ enum truth {
 /* Parses text against the parameters of the space (their names, kinds and choices must
  * be complete; conditions need not be). On error *at_out is the byte offset in text
  * that the message is about. Types are checked here, so that evaluation cannot fail. */
-MUST_USE
 enum err_code expr_parse(struct str text,
                          const struct space *space,
                          struct expr **expr_out,
                          size_t *at_out,
                          struct err *err);
+
+/* The same for an expression whose result is a number. Both replace a computed
+ * parameter by its expression, and return ERR_STATE if that is not parsed yet. */
+enum err_code expr_parse_number(struct str text,
+                                const struct space *space,
+                                struct expr **expr_out,
+                                size_t *at_out,
+                                struct err *err);
+
+/* Whether that number is meant as an integer: it comes from `//`, or from integers
+ * without `/`. */
+bool expr_is_integer(const struct expr *expr);
+
+/* Its value at x; NaN if it is unknown or undefined. */
+double expr_number(const struct expr *expr, const struct space *space, const double *x);
+
+/* The `when` of the first conditional parameter that it names, or NULL. */
+const struct expr *expr_first_condition(const struct expr *expr,
+                                        const struct space *space);
 
 /* Internal values of a parameter, bounds included; of a choice, one index. */
 struct expr_range {

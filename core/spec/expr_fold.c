@@ -10,7 +10,7 @@
 static struct token
 find_operator(struct str text, const struct space *known, enum opcode op)
 {
-    struct err ignored = { 0 };
+    struct err ignored = {};
     struct lexer lexer = { .text = text, .space = known, .err = &ignored };
     struct token token;
     for (int depth = 0;;) {

@@ -24,6 +24,7 @@ enum opcode {
     OP_NOT,
     OP_AND,
     OP_OR,
+    OP_WHEN, /* the value of the computed parameter arg, and its condition */
     OP_EQ,
     OP_NE,
     OP_LT,
@@ -34,6 +35,9 @@ enum opcode {
     OP_SUB,
     OP_MUL,
     OP_DIV,
+    OP_FLOOR_DIV,
+    OP_MOD,
+    OP_POW,
     OP_PAREN, /* only on the parser's stack */
     OP_NR
 };
@@ -48,6 +52,7 @@ struct expr {
     VEC(struct instr) program;  /* postfix */
     VEC(struct value) literals; /* strings are owned; numbers are floats */
     char *text;
+    bool is_integer;
 };
 
 enum token_kind {
@@ -81,7 +86,6 @@ struct lexer {
 };
 
 /* The next token; on error token_out->at is the place. */
-MUST_USE
 enum err_code lexer_next(struct lexer *lexer, struct token *token_out);
 
 #endif

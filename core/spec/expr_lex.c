@@ -6,6 +6,7 @@
 #include "core/spec/expr_internal.h"
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 #include "base/num.h"
 
 #include <string.h>
@@ -17,14 +18,16 @@ struct op_spelling {
 
 /* Longer spellings first. */
 static const struct op_spelling symbols[] = {
-    { "==", OP_EQ }, { "!=", OP_NE }, { "<=", OP_LE }, { ">=", OP_GE }, { "<", OP_LT },
-    { ">", OP_GT },  { "+", OP_ADD }, { "-", OP_SUB }, { "*", OP_MUL }, { "/", OP_DIV },
+    { "**", OP_POW }, { "//", OP_FLOOR_DIV }, { "%", OP_MOD }, { "==", OP_EQ },
+    { "!=", OP_NE },  { "<=", OP_LE },        { ">=", OP_GE }, { "<", OP_LT },
+    { ">", OP_GT },   { "+", OP_ADD },        { "-", OP_SUB }, { "*", OP_MUL },
+    { "/", OP_DIV },
 };
 
 /* Spellings of other languages, and ours. */
 static const char *const foreign[][2] = {
-    { "&&", "and" }, { "||", "or" }, { "=", "==" },
-    { "!", "not" },  { "&", "and" }, { "|", "or" },
+    { "&&", "and" }, { "||", "or" }, { "=", "==" }, { "!", "not" },
+    { "&", "and" },  { "|", "or" },  { "^", "**" },
 };
 
 static bool is_word(char c)
@@ -49,7 +52,7 @@ static size_t longest_choice(struct str rest, const struct param *param)
         const struct value *item = &param->items[i];
         if (item->kind == VALUE_STR && item->as.str[0] == rest.ptr[0]) {
             size_t len = whole_match(rest, item->as.str);
-            best = len > best ? len : best;
+            best = MAX_OF(len, best);
         }
     }
     return best;
@@ -61,11 +64,11 @@ static size_t word_length(struct str rest, const struct space *space)
     while (best < rest.len && is_word(rest.ptr[best])) {
         best++;
     }
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         size_t name = whole_match(rest, space->params[i].name);
         size_t choice = longest_choice(rest, &space->params[i]);
-        best = name > best ? name : best;
-        best = choice > best ? choice : best;
+        best = MAX_OF(name, best);
+        best = MAX_OF(choice, best);
     }
     return best;
 }

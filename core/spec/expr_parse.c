@@ -3,7 +3,7 @@
  * Owns the operator and operand stacks (no recursion, so depth costs nothing). Knows
  * precedence and types. Does not know files; errors carry a byte offset.
  *
- *     or < and < not < comparison, in < + - < * / < unary -
+ *     or < and < not < comparison, in < + - < * / // % < unary - < **
  *
  * An operand remembers where it came from, because a bare word that is no parameter is
  * a string only if it is a choice of the parameter on the other side. */
@@ -28,6 +28,7 @@ struct operand {
     int32_t param;  /* index, or -1 */
     bool is_string; /* a literal, bare or quoted, still to be checked */
     bool quoted;
+    bool is_integer; /* see expr_is_integer */
     struct str text; /* for messages */
     size_t at;
 };
@@ -46,21 +47,25 @@ struct parser {
     VEC(struct pending_op) ops;
     struct strbuf text; /* canonical spelling */
     bool glue;          /* no space before the next word of `text` */
+    unsigned wanted;    /* the mask of the result */
     size_t parens;
     size_t error_at;
     struct err *err;
 };
 
 static const int precedence[OP_NR] = {
-    [OP_OR] = 1,  [OP_AND] = 2, [OP_NOT] = 3, [OP_EQ] = 4,  [OP_NE] = 4,
-    [OP_LT] = 4,  [OP_LE] = 4,  [OP_GT] = 4,  [OP_GE] = 4,  [OP_ADD] = 5,
-    [OP_SUB] = 5, [OP_MUL] = 6, [OP_DIV] = 6, [OP_NEG] = 7,
+    [OP_OR] = 1,  [OP_AND] = 2, [OP_NOT] = 3, [OP_EQ] = 4,        [OP_NE] = 4,
+    [OP_LT] = 4,  [OP_LE] = 4,  [OP_GT] = 4,  [OP_GE] = 4,        [OP_ADD] = 5,
+    [OP_SUB] = 5, [OP_MUL] = 6, [OP_DIV] = 6, [OP_FLOOR_DIV] = 6, [OP_MOD] = 6,
+    [OP_NEG] = 7, [OP_POW] = 8,
 };
 
 static const char *const op_names[OP_NR] = {
-    [OP_OR] = "or", [OP_AND] = "and", [OP_NOT] = "not", [OP_EQ] = "==", [OP_NE] = "!=",
-    [OP_LT] = "<",  [OP_LE] = "<=",   [OP_GT] = ">",    [OP_GE] = ">=", [OP_ADD] = "+",
-    [OP_SUB] = "-", [OP_MUL] = "*",   [OP_DIV] = "/",   [OP_NEG] = "-",
+    [OP_OR] = "or",  [OP_AND] = "and", [OP_NOT] = "not",      [OP_EQ] = "==",
+    [OP_NE] = "!=",  [OP_LT] = "<",    [OP_LE] = "<=",        [OP_GT] = ">",
+    [OP_GE] = ">=",  [OP_ADD] = "+",   [OP_SUB] = "-",        [OP_MUL] = "*",
+    [OP_DIV] = "/",  [OP_NEG] = "-",   [OP_FLOOR_DIV] = "//", [OP_MOD] = "%",
+    [OP_POW] = "**",
 };
 
 #define parse_fail(p, place, ...)                                                      \
@@ -99,11 +104,15 @@ static void spell_quoted(struct parser *p, struct str text)
     strbuf_addc(&p->text, quote);
 }
 
-static void spell_number(struct parser *p, double number)
+/* The type matters only in a computed value, where 2.0 keeps its point. */
+static void spell_number(struct parser *p, double number, bool is_integer)
 {
     char text[NUM_TEXT_SIZE];
     size_t len = num_format_f64(number, text);
     spell(p, str_from_n(text, len));
+    if (p->wanted == MASK_NUMBER && !is_integer && strpbrk(text, ".e") == nullptr) {
+        strbuf_adds(&p->text, ".0");
+    }
 }
 
 static enum err_code advance(struct parser *p)
@@ -150,7 +159,63 @@ static struct value number_literal(double number)
     return (struct value){ .kind = VALUE_FLOAT, .as.real = number };
 }
 
+/* Appends the program of another expression. */
+static void splice(struct parser *p, const struct expr *other)
+{
+    uint32_t first = (uint32_t)p->expr->literals.len;
+    for (size_t i = 0; i < other->literals.len; i++) {
+        struct value value = other->literals.ptr[i];
+        add_literal(p, value.kind == VALUE_STR ? string_literal(str_from(value.as.str))
+                                               : value);
+    }
+    for (size_t i = 0; i < other->program.len; i++) {
+        struct instr instr = other->program.ptr[i];
+        instr.arg += instr.op == OP_LITERAL || instr.op == OP_IN ? first : 0;
+        vec_push(&p->expr->program, instr);
+    }
+}
+
+static enum err_code emit_param(struct parser *p, uint32_t i)
+{
+    const struct param *param = &p->space->params[i];
+    if (i < p->space->len) {
+        emit(p, OP_PARAM, i, 0);
+        return ERR_OK;
+    }
+    if (param->computed == nullptr) {
+        p->error_at = p->token.at;
+        return err_set(p->err, ERR_STATE, "'%s' has a circular dependency",
+                       param->name);
+    }
+    splice(p, param->computed);
+    if (param->when != nullptr) {
+        splice(p, param->when);
+        emit(p, OP_WHEN, i, 0);
+    }
+    size_t depth = 0;
+    for (size_t k = 0; k < p->expr->program.len && depth <= EXPR_STACK_MAX; k++) {
+        enum opcode op = p->expr->program.ptr[k].op;
+        depth = depth + (op <= OP_PARAM) - (op > OP_NOT);
+    }
+    return depth <= EXPR_STACK_MAX && p->expr->program.len <= EXPR_BYTES_MAX
+               ? ERR_OK
+               : parse_fail(p, p->token.at, "the expression is too large with '%s'",
+                            param->name);
+}
+
 /* ---- types ---- */
+
+/* Whether programs get only integers for parameter i. */
+static bool passes_integers(const struct space *space, size_t i)
+{
+    const struct param *param = &space->params[i];
+    bool all = param->kind != PARAM_FLOAT
+               || (!param->decimal_point && space_is_integral(space, i));
+    for (size_t k = 0; k < param->items_len; k++) {
+        all = all && param->items[k].kind == VALUE_INT;
+    }
+    return all;
+}
 
 static unsigned item_mask(const struct value *item)
 {
@@ -176,7 +241,7 @@ static unsigned param_mask(const struct param *param)
 
 static int32_t find_param(const struct space *space, struct str name)
 {
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         if (str_eq_c(name, space->params[i].name)) {
             return (int32_t)i;
         }
@@ -197,8 +262,8 @@ static bool has_choice(const struct param *param, struct str text)
 
 static const char *nearest_param(const struct space *space, struct str name)
 {
-    AUTO_VEC VEC(const char *) names = { 0 };
-    for (size_t i = 0; i < space->len; i++) {
+    AUTO_VEC VEC(const char *) names = {};
+    for (size_t i = 0; i < space_len_all(space); i++) {
         vec_push(&names, space->params[i].name);
     }
     return str_nearest(name, names.ptr, names.len);
@@ -206,7 +271,7 @@ static const char *nearest_param(const struct space *space, struct str name)
 
 static const char *nearest_choice(const struct param *param, struct str text)
 {
-    AUTO_VEC VEC(const char *) names = { 0 };
+    AUTO_VEC VEC(const char *) names = {};
     for (size_t i = 0; i < param->items_len; i++) {
         if (param->items[i].kind == VALUE_STR) {
             vec_push(&names, param->items[i].as.str);
@@ -322,6 +387,9 @@ static enum err_code apply(struct parser *p, enum opcode op)
     bool number = op == OP_NEG || op >= OP_ADD;
     struct operand result = { .mask = number ? MASK_NUMBER : MASK_BOOL,
                               .param = -1,
+                              .is_integer =
+                                  op == OP_FLOOR_DIV
+                                  || (op != OP_DIV && a.is_integer && b.is_integer),
                               .text = str_from(op_names[op]),
                               .at = a.at };
     vec_push(&p->operands, result);
@@ -385,7 +453,8 @@ static struct operand literal_operand(struct parser *p, struct value *value_out)
     if (token->kind == TOKEN_NUMBER) {
         operand.mask = MASK_NUMBER;
         *value_out = number_literal(token->number);
-        spell_number(p, token->number);
+        operand.is_integer = num_parse_i64(token->text, &(int64_t){}) == ERR_OK;
+        spell_number(p, token->number, operand.is_integer);
         return operand;
     }
     if (is_truth_word(token)) {
@@ -423,9 +492,13 @@ static enum err_code read_param_or_literal(struct parser *p)
     if (param >= 0) {
         spell(p, p->token.text);
         operand.mask = param_mask(&p->space->params[param]);
-        emit(p, OP_PARAM, (uint32_t)param, 0);
+        enum err_code code = emit_param(p, (uint32_t)param);
+        if (code != ERR_OK) {
+            return code;
+        }
+        operand.is_integer = passes_integers(p->space, (size_t)param);
     } else {
-        struct value value = { 0 };
+        struct value value = {};
         operand = literal_operand(p, &value);
         emit(p, OP_LITERAL, add_literal(p, value), 0);
     }
@@ -508,7 +581,7 @@ static enum err_code read_item(struct parser *p, const struct operand *left)
     if (p->token.kind != TOKEN_NUMBER && (negative || !word)) {
         return unexpected(p, "a value");
     }
-    struct value value = { 0 };
+    struct value value = {};
     struct operand item = literal_operand(p, &value);
     if (negative) {
         value.as.real = -value.as.real;
@@ -597,7 +670,7 @@ static enum err_code close_paren(struct parser *p)
 static enum err_code read_binary(struct parser *p)
 {
     enum opcode op = p->token.op;
-    enum err_code code = reduce(p, precedence[op]);
+    enum err_code code = reduce(p, precedence[op] + (op == OP_POW)); /* right to left */
     if (code != ERR_OK) {
         return code;
     }
@@ -643,11 +716,13 @@ static enum err_code finish(struct parser *p)
     if (result->is_string) {
         return unknown_word(p, result);
     }
-    if (result->mask != MASK_BOOL) {
-        return parse_fail(p, result->at,
-                          "the expression is %s, but a condition must be true or false",
-                          mask_text(result->mask));
+    if (result->mask != p->wanted) {
+        return parse_fail(p, result->at, "the expression is %s, but a %s must be %s",
+                          mask_text(result->mask),
+                          p->wanted == MASK_BOOL ? "condition" : "computed value",
+                          mask_text(p->wanted));
     }
+    p->expr->is_integer = result->is_integer;
     return ERR_OK;
 }
 
@@ -667,11 +742,12 @@ static enum err_code parse_all(struct parser *p)
     return code == ERR_OK ? finish(p) : code;
 }
 
-enum err_code expr_parse(struct str text,
-                         const struct space *space,
-                         struct expr **expr_out,
-                         size_t *at_out,
-                         struct err *err)
+static enum err_code parse_as(unsigned wanted,
+                              struct str text,
+                              const struct space *space,
+                              struct expr **expr_out,
+                              size_t *at_out,
+                              struct err *err)
 {
     *at_out = 0;
     if (text.len > EXPR_BYTES_MAX) {
@@ -683,6 +759,7 @@ enum err_code expr_parse(struct str text,
         .space = space,
         .expr = mem_alloc(sizeof(struct expr)),
         .text = STRBUF_INIT((size_t)8 * EXPR_BYTES_MAX),
+        .wanted = wanted,
         .err = err,
     };
     enum err_code code = parse_all(&p);
@@ -697,4 +774,22 @@ enum err_code expr_parse(struct str text,
     p.expr->text = strbuf_take(&p.text);
     *expr_out = p.expr;
     return ERR_OK;
+}
+
+enum err_code expr_parse(struct str text,
+                         const struct space *space,
+                         struct expr **expr_out,
+                         size_t *at_out,
+                         struct err *err)
+{
+    return parse_as(MASK_BOOL, text, space, expr_out, at_out, err);
+}
+
+enum err_code expr_parse_number(struct str text,
+                                const struct space *space,
+                                struct expr **expr_out,
+                                size_t *at_out,
+                                struct err *err)
+{
+    return parse_as(MASK_NUMBER, text, space, expr_out, at_out, err);
 }

@@ -105,11 +105,3 @@ const char *file_decision_name(enum file_decision decision)
     };
     return names[decision];
 }
-
-const char *file_decision_effect(enum file_decision decision)
-{
-    return decision == FILE_NOTHING                           ? "shows"
-           : decision == FILE_ASK                             ? "may_continue"
-           : decision == FILE_EDIT || decision == FILE_RESUME ? "continues"
-                                                              : "new";
-}

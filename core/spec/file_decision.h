@@ -49,7 +49,5 @@ struct file_facts {
 enum file_decision file_decide(const struct file_facts *facts);
 /* As in JSON. */
 const char *file_decision_name(enum file_decision decision);
-/* The same in the words of older releases, for a sweep that has ended. */
-const char *file_decision_effect(enum file_decision decision);
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "core/spec/linear.h"
 #include "core/spec/logscale.h"
+#include "core/spec/prior.h"
 
 /* The search for an allowed point redraws one value at a time and restarts regularly.
  */
@@ -74,6 +75,9 @@ static double
 draw_value(const struct space *space, size_t i, bool on_grid, struct rng *rng)
 {
     const struct param *param = &space->params[i];
+    if (prior_is_given(param) && !on_grid) {
+        return prior_value(space, i, rng_uniform(rng));
+    }
     uint64_t levels = on_grid      ? space_grid_len(space, i)
                       : param->log ? 0
                                    : space_cardinality(space, i);
@@ -133,7 +137,7 @@ bool point_complete(const struct space *space,
 {
     struct rng rng = rng_stream(draw.seed, draw.stream, STR_LIT(""), RNG_STARTUP);
     AUTO_FREE double *raw = mem_dup(given, space->len * sizeof *raw);
-    AUTO_VEC VEC(size_t) missing = { 0 };
+    AUTO_VEC VEC(size_t) missing = {};
     for (size_t i = 0; i < space->len; i++) {
         if (isnan(given[i])) {
             vec_push(&missing, i);

@@ -114,7 +114,8 @@ static void check_name(struct spec_item key, struct map_str *variables)
                   "invalid input name '%.80s': expected a letter, digit or '_', then "
                   "letters, digits and _ . - /, at most %d in all",
                   name, INPUT_NAME_BYTES_MAX);
-    } else if (placeholder_find(str_from(name)) != PLACEHOLDER_NONE) {
+    } else if (placeholder_find(str_from(name)) != PLACEHOLDER_NONE
+               && placeholder_find(str_from(name)) != PLACEHOLDER_MODEL_FILE) {
         spec_fail(key, "'{%s}' is a built-in placeholder; rename the input", name);
     } else if (other != NULL) {
         spec_fail(key,
@@ -135,7 +136,7 @@ void spec_read_inputs(struct spec_item item, struct input_list *list)
                   INPUTS_MAX);
         return;
     }
-    struct map_str variables = { 0 };
+    struct map_str variables = {};
     list->len = item.node->len;
     list->ptr = mem_alloc_array(list->len, sizeof *list->ptr);
     for (size_t i = 0; i < list->len; i++) {

@@ -46,7 +46,6 @@ struct spec_item;
 /* Inputs read before an error stay in the list. */
 void spec_read_inputs(struct spec_item item, struct input_list *list);
 /* Parses only `inputs` of a sweep file. */
-MUST_USE
 enum err_code
 input_list_of_text(const char *text, struct input_list *list_out, struct err *err);
 /* NULL if no input has this name. `list` may be NULL. */

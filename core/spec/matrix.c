@@ -129,7 +129,7 @@ static bool has_in(const struct yaml_node *tree, const char *section, const char
 /* The options of one pruner or type of parameter do not fit another. */
 static bool changes_type(const struct yaml_node *base, const struct yaml_node *over)
 {
-    static const char *const types[] = { "float", "int", "choice" };
+    static const char *const types[] = { "float", "int", "choice", "value" };
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         if (yaml_get(over, types[i]) != NULL && yaml_get(base, types[i]) == NULL) {
             return true;
@@ -162,6 +162,10 @@ static struct yaml_node *merge_trees(struct expansion *e,
                       cell, path + 1, base->line);
         }
         return over;
+    }
+    if (has_type && cell == nullptr && yaml_get(over, "choice") != nullptr) {
+        base =
+            with_key(e, base, "weights", nullptr); /* they belong to the old choices */
     }
     for (size_t i = 0; i < over->len; i++) {
         const char *key = over->keys[i]->text;
@@ -215,7 +219,7 @@ fold_node(struct expansion *e, struct yaml_node *node, struct strbuf *uses)
     }
     AUTO_FREE char *text = expr_fold(str_from(node->text), e->space, e->x);
     for (const char *word = text; *word != '\0';) {
-        size_t len = strcspn(word, " ()=!<>+*");
+        size_t len = strcspn(word, " ()=!<>+*%");
         strbuf_addf(uses, "{%.*s}", (int)len, word);
         word += len > 0 ? len : 1;
     }
@@ -282,8 +286,9 @@ static bool uses_value(struct str uses, const char *name)
     AUTO_FREE char *plain = mem_printf("{%s}", name);
     AUTO_FREE char *json = mem_printf("{%s:json}", name);
     AUTO_FREE char *repr = mem_printf("{%s:repr}", name);
-    return str_contains(uses, plain) || str_contains(uses, json)
-           || str_contains(uses, repr);
+    AUTO_FREE char *args = mem_printf("{%s:args}", name);
+    return str_contains(uses, plain) || str_contains(uses, args)
+           || str_contains(uses, json) || str_contains(uses, repr);
 }
 
 static bool uses_flag(struct str uses, const char *name)
@@ -321,11 +326,12 @@ static void add_labels(struct expansion *e, struct yaml_node **tree, struct str 
 /* A shared command may have [ --heads {heads} ] for a parameter of other cells. */
 static void add_inactive(struct expansion *e, struct yaml_node **tree, struct str uses)
 {
-    AUTO_VEC VEC(const char *) names = { 0 };
+    AUTO_VEC VEC(const char *) names = {};
     const char *name = NULL;
     for (size_t pos = 0; map_str_next(&e->optional, &pos, &name, NULL);) {
         if (!has_in(*tree, "space", name) && !has_in(*tree, "params", name)
-            && placeholder_find(str_from(name)) == PLACEHOLDER_NONE
+            && (placeholder_find(str_from(name)) == PLACEHOLDER_NONE
+                || placeholder_find(str_from(name)) == PLACEHOLDER_MODEL_FILE)
             && (uses_value(uses, name) || uses_flag(uses, name))) {
             vec_push(&names, name);
         }
@@ -502,8 +508,10 @@ static void add_cell(struct expansion *e, struct yaml_node *tree, size_t number)
     apply_overrides(e, &tree, cell->name);
     fold_conditions(e, &tree, &uses);
     spec_print_flow(tree, &uses);
-    add_labels(e, &tree, strbuf_str(&uses));
-    add_inactive(e, &tree, strbuf_str(&uses));
+    if (yaml_get(tree, "continue") == nullptr) { /* otherwise its source has them */
+        add_labels(e, &tree, strbuf_str(&uses));
+        add_inactive(e, &tree, strbuf_str(&uses));
+    }
     adapt_search(e, &tree);
     adapt_enqueued(e, &tree);
     cell->tree = tree;
@@ -547,7 +555,7 @@ char *matrix_cell_rebase(const struct matrix_cell *cell,
     if (!stored->space->open) {
         tree = with_key(&e, tree, "space", get_key(old.root, "space"));
     }
-    for (size_t i = 0; i < stored->space->len; i++) {
+    for (size_t i = 0; i < space_len_all(stored->space); i++) {
         const struct param *param = &stored->space->params[i];
         const char *section =
             has_in(cell->tree, "space", param->name) ? "space" : "params";
@@ -602,7 +610,7 @@ static struct yaml_node *read_axis(struct expansion *e, const struct axis *axis)
                                                  axis->node->keys[i]->text });
         }
     }
-    if (without_overrides > 1) {
+    if (without_overrides > 1 && yaml_get(e->matrix->root, "continue") == nullptr) {
         json_put_bool(e->matrix->must_pass, axis->name, true);
     }
     return with_key(e, NULL, "choice", choices);
@@ -694,8 +702,7 @@ enum err_code matrix_expand(const struct matrix_input *input,
     struct spec_faults faults = { .len = 0 };
     const struct spec_reader r = { .source = input->source,
                                    .text = str_from(input->text),
-                                   .faults = &faults,
-                                   .rules = SWEEP_RULES };
+                                   .faults = &faults };
     *out = (struct sweep_matrix){ .len = 0 };
     enum err_code code = yaml_parse(r.text.ptr, r.text.len, r.source, &out->root, err);
     struct expansion e = { .input = input,
@@ -722,12 +729,18 @@ static void free_node(struct yaml_node *node)
     mem_free(node);
 }
 
+void matrix_cell_fini(struct matrix_cell *cell)
+{
+    mem_free(cell->name);
+    mem_free(cell->values);
+    mem_free(cell->text);
+    yaml_free(cell->own_tree);
+}
+
 void matrix_fini(struct sweep_matrix *matrix)
 {
     for (size_t i = 0; i < matrix->len; i++) {
-        mem_free(matrix->cells[i].name);
-        mem_free(matrix->cells[i].values);
-        mem_free(matrix->cells[i].text);
+        matrix_cell_fini(&matrix->cells[i]);
     }
     mem_free(matrix->cells);
     mem_free(matrix->name);

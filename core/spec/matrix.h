@@ -16,6 +16,7 @@ struct matrix_cell {
     char *values;                 /* TAG_CELL */
     char *text;                   /* a complete sweep file with that name */
     const struct yaml_node *tree; /* of `text`, with positions in the user's file */
+    struct yaml_node *own_tree;   /* `tree`, if `text` was rewritten; else NULL */
     size_t variant;               /* equal for cells with the same overrides */
     bool is_selected;
 };
@@ -46,12 +47,13 @@ struct matrix_input {
 /* Does not validate the cells as sweeps. Call matrix_fini also after an error. */
 enum err_code matrix_expand(const struct matrix_input *input,
                             struct sweep_matrix *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* The cell's file with the command and fixed values written as in `stored`, which has
  * its identity; owned. As an edit, it keeps the program and the points of the trials.
  */
 char *matrix_cell_rebase(const struct matrix_cell *cell,
                          const struct sweep_spec *stored) MUST_USE;
+void matrix_cell_fini(struct matrix_cell *cell);
 void matrix_fini(struct sweep_matrix *matrix);
 #define AUTO_MATRIX CLEANUP(matrix_fini)
 

@@ -121,7 +121,7 @@ static const char *default_text(const struct yaml_node *node)
 /* Gives the text, or NULL. */
 static const char *read_default(struct spec_item item, const char *name, enum type type)
 {
-    struct value value = { 0 };
+    struct value value = {};
     if (!spec_has_value(item) || !spec_value(item, &value)) {
         return NULL;
     }
@@ -170,7 +170,7 @@ read_declared(const struct entry *e, struct spec_item item, struct declared *dec
     }
     enum type type = read_type(type_text);
     declared->path = type == TYPE_PATH;
-    declared->param = space_find(e->space, declared->name);
+    declared->param = space_find_all(e->space, declared->name);
     if (declared->param >= 0 && !param_fits(type, &e->space->params[declared->param])) {
         spec_fail(item,
                   "parameter '%s' of entry point '%s' has type %s, but its values in "
@@ -225,7 +225,7 @@ static bool check_values(const struct entry *e)
         if (declared->param < 0 || declared->preset != NULL) {
             continue;
         }
-        const struct expr *when = e->space->params[declared->param].when;
+        const struct expr *when = space_condition(e->space, (size_t)declared->param);
         if (when != NULL) {
             return spec_fail(e->item,
                              "entry point '%s' needs a default for '%s', which is not "
@@ -250,7 +250,7 @@ static bool is_declared(const struct entry *e, const char *name)
 
 static bool has_undeclared(const struct entry *e)
 {
-    for (size_t i = 0; i < e->space->len; i++) {
+    for (size_t i = 0; i < space_len_all(e->space); i++) {
         if (!is_declared(e, e->space->params[i].name)) {
             return true;
         }
@@ -264,12 +264,12 @@ add_undeclared(const struct entry *e, struct command_template *command, struct e
 {
     const struct command_names names = { .space = e->space,
                                          .inputs = e->item.r->inputs };
-    for (size_t i = 0; i < e->space->len; i++) {
+    for (size_t i = 0; i < space_len_all(e->space); i++) {
         const struct param *param = &e->space->params[i];
         if (is_declared(e, param->name)) {
             continue;
         }
-        int32_t group = param->when != NULL ? command->groups : -1;
+        int32_t group = space_condition(e->space, i) != NULL ? command->groups : -1;
         char *AUTO_FREE option = mem_printf("--%s", param->name);
         char *AUTO_FREE value = mem_printf("{%s}", param->name);
         enum err_code code = command_add_word(command, &names, option, group, err);
@@ -290,7 +290,7 @@ static enum err_code add_words(const struct command_names *names,
                                size_t *at_out,
                                struct err *err)
 {
-    struct split_words words = { 0 };
+    struct split_words words = {};
     enum err_code code = split_command(text, &words, at_out, err);
     for (size_t i = 0; i < words.list.len && code == ERR_OK; i++) {
         *at_out = words.list.ptr[i].at;
@@ -332,11 +332,11 @@ static bool read_command(const struct entry *e, struct command_template *command
     if (str_trim(str_from(text)).len == 0) {
         return spec_fail(item, "'command' is empty");
     }
-    struct err problem = { 0 };
+    struct err problem = {};
     size_t at = 0;
     /* A pointer that is not NULL says "declared names only", also when there are none.
      */
-    const struct declared none = { 0 };
+    const struct declared none = {};
     const struct command_names names = {
         .space = e->space,
         .declared = e->declared.len > 0 ? e->declared.ptr : &none,
@@ -363,7 +363,7 @@ static const char *script_runner(struct str name)
 
 static void no_entry(struct spec_item entries, const char *name)
 {
-    AUTO_VEC VEC(const char *) known = { 0 };
+    AUTO_VEC VEC(const char *) known = {};
     for (size_t i = 0; entries.node->kind == YAML_MAP && i < entries.node->len; i++) {
         vec_push(&known, entries.node->keys[i]->text);
     }
@@ -409,7 +409,7 @@ static enum err_code add_script_file(const struct entry *e,
 static struct command_template *
 finish(struct entry *e, bool good, struct command_template *command)
 {
-    struct err problem = { 0 };
+    struct err problem = {};
     if (good && add_undeclared(e, command, &problem) != ERR_OK) {
         good = spec_fail_as(e->item.r, &problem);
     }
@@ -432,7 +432,7 @@ struct command_template *command_from_script(const struct spec_reader *reader,
 {
     struct entry e = { .item = spec_item(reader, NULL, entry), .space = space };
     struct command_template *command = command_create();
-    struct err problem = { 0 };
+    struct err problem = {};
     bool good = add_script_file(&e, command, &problem) == ERR_OK
                 || spec_fail_as(reader, &problem);
     return finish(&e, good, command);
@@ -454,7 +454,7 @@ struct command_template *command_from_mlproject(const struct spec_reader *reader
                                                 const struct space *space)
 {
     struct yaml_node *AUTO_YAML tree = NULL;
-    struct err problem = { 0 };
+    struct err problem = {};
     if (yaml_parse_aliases(reader->text.ptr, reader->text.len, reader->source, &tree,
                            &problem)
         != ERR_OK) {

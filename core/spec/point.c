@@ -105,7 +105,7 @@ static enum err_code value_from_json(const char *name,
 static enum err_code
 unknown_parameter(const struct space *space, const char *name, struct err *err)
 {
-    AUTO_VEC VEC(const char *) names = { 0 };
+    AUTO_VEC VEC(const char *) names = {};
     for (size_t i = 0; i < space->len; i++) {
         vec_push(&names, space->params[i].name);
     }
@@ -144,6 +144,21 @@ fault_text(const struct space *space, const double *x, struct err *err)
     UNREACHABLE();
 }
 
+enum err_code point_check_computed(const struct space *space,
+                                   size_t i,
+                                   const double *x,
+                                   const json_t *given,
+                                   struct err *err)
+{
+    const struct param *param = &space->params[i];
+    double v = space_at(space, i, x);
+    double number = json_number_value(given);
+    return json_is_number(given) && fabs(number - v) > 1e-5 * fabs(v)
+               ? err_set(err, ERR_INVALID, "'%s' is %g, but %s is %g", param->name,
+                         number, expr_text(param->computed), v)
+               : ERR_OK;
+}
+
 enum err_code point_from_json(const struct space *space,
                               const json_t *params,
                               double *x_out,
@@ -160,11 +175,14 @@ enum err_code point_from_json(const struct space *space,
     /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
     json_object_foreach((json_t *)(uintptr_t)params, name, json)
     {
-        int32_t i = space_find(space, name);
+        int32_t i = space_find_all(space, name);
+        if (i >= (int32_t)space->len) {
+            continue;
+        }
         if (i < 0) {
             return unknown_parameter(space, name, err);
         }
-        struct value value = { 0 };
+        struct value value = {};
         struct strbuf AUTO_STRBUF list = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
         enum err_code code = value_from_json(name, json, &value, &list, err);
         if (code == ERR_OK) {
@@ -174,7 +192,12 @@ enum err_code point_from_json(const struct space *space,
             return code;
         }
     }
-    return fault_text(space, x_out, err);
+    enum err_code code = fault_text(space, x_out, err);
+    for (size_t i = space->len; i < space_len_all(space) && code == ERR_OK; i++) {
+        code = point_check_computed(
+            space, i, x_out, json_object_get(params, space->params[i].name), err);
+    }
+    return code;
 }
 
 void point_print_value(const struct space *space,

@@ -22,10 +22,17 @@ bool point_value_is_legal(const struct space *space, size_t i, double v);
 enum point_fault
 point_fault(const struct space *space, const double *x, size_t *index_out);
 
+/* ERR_INVALID if `given` is a number other than the value of the computed parameter i
+ * at x. It may be rounded, as in a table. */
+enum err_code point_check_computed(const struct space *space,
+                                   size_t i,
+                                   const double *x,
+                                   const json_t *given,
+                                   struct err *err);
+
 /* Encodes {"name": value, …}: exactly the active parameters, legal, not forbidden.
- * ERR_INVALID with a message that names the parameter; x_out (space->len doubles) is
- * then not meaningful. */
-MUST_USE
+ * Computed ones may be left out. ERR_INVALID with a message that names the parameter;
+ * x_out (space->len doubles) is then not meaningful. */
 enum err_code point_from_json(const struct space *space,
                               const json_t *params,
                               double *x_out,

@@ -6,6 +6,7 @@
 
 #include "base/ascii.h"
 #include "base/json.h"
+#include "base/minmax.h"
 #include "base/times.h"
 #include "base/walltime.h"
 #include "core/gpu_share.h"
@@ -184,7 +185,7 @@ char *pool_option_variable(const struct pool_option *option)
 static uint32_t places_at(const char *hosts)
 {
     struct str rest = str_from(hosts);
-    struct str host = { 0 };
+    struct str host = {};
     uint64_t places = 0;
     while (str_split_next(&rest, ',', &host)) {
         uint64_t at_host = 1;
@@ -209,7 +210,7 @@ static void bound_by_hosts(struct pool_spec *spec)
     for (size_t i = 0; i < spec->options_len; i++) {
         if (strcmp(spec->options[i].name, "HOSTS") == 0) {
             uint32_t places = places_at(spec->options[i].value);
-            spec->max_jobs = spec->max_jobs < places ? spec->max_jobs : places;
+            spec->max_jobs = MIN_OF(spec->max_jobs, places);
         }
     }
 }
@@ -402,6 +403,7 @@ char *pool_idle_gpus(uint32_t job_gpus,
                      uint32_t trial_gpus,
                      uint32_t gpu_share)
 {
+    gpu_share = gpu_fixed_share(gpu_share);
     uint32_t used = (uint32_t)gpu_devices_for(slots, trial_gpus, gpu_share);
     uint32_t per_device = GPU_PARTS / gpu_parts(gpu_share);
     if (slots == 1 && per_device > 1) {

@@ -47,7 +47,7 @@ struct pool_spec *pool_spec_read(struct spec_item item);
 enum err_code pool_spec_parse(const char *text,
                               const char *source,
                               struct pool_spec **out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* The key of any kind of pool that equals `name` or is spelled most like it; static.
  * NULL: none is close. */
 const char *pool_spec_nearest_key(struct str name);

@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "core/spec/logscale.h"
+#include "core/spec/prior.h"
 
 /* A copy that finds no allowed point keeps its source's. */
 #define MUTATION_TRIES 100
@@ -16,7 +17,7 @@ int64_t population_next_rung(const struct population *population, int64_t after)
     int64_t step = (after / population->every + 1) * population->every;
     for (size_t i = 0; i < population->schedule.len; i++) {
         int64_t change = population->schedule.ptr[i].step;
-        step = change > after ? min_i64(step, change) : step;
+        step = change > after ? MIN_OF(step, change) : step;
     }
     /* A program that counts from 0 ends at max - 1, and its copies could not train. */
     return step < population->max - 1 ? step : 0;
@@ -30,6 +31,9 @@ uint32_t population_quarter(uint32_t size)
 static double draw_value(const struct space *space, size_t i, struct rng *rng)
 {
     const struct param *param = &space->params[i];
+    if (prior_is_given(param)) {
+        return prior_value(space, i, rng_uniform(rng));
+    }
     uint64_t count = space_cardinality(space, i);
     if (count > 0 && !param->log) {
         return space_grid_at(space, i, rng_below(rng, count));

@@ -118,7 +118,7 @@ bool python_command_parse(const char *const *words,
 bool python_command_of(const struct command_template *command,
                        struct python_command *out)
 {
-    AUTO_VEC VEC(const char *) words = { 0 };
+    AUTO_VEC VEC(const char *) words = {};
     for (size_t i = 0; i < command_words_len(command); i++) {
         vec_push(&words, command_word(command, i));
     }

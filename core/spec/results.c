@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 
 const struct objective *results_at(const struct sweep_spec *spec, size_t i)
 {
@@ -86,7 +87,7 @@ double results_missed(const struct sweep_spec *spec, const double *results)
         if (isnan(missed)) {
             return HUGE_VAL;
         }
-        sum += missed > 0.0 ? missed : 0.0;
+        sum += MAX_OF(missed, 0.0);
     }
     return sum;
 }

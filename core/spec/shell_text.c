@@ -345,6 +345,14 @@ static bool is_builtin(const char *word)
     return text_is_one_of(word, words, ARRAY_LEN(words));
 }
 
+bool shell_is_reserved(const char *word)
+{
+    static const char *const closing[] = { "then", "else", "elif", "fi", "do",
+                                           "done", "esac", "{",    "}" };
+    return is_builtin(word) || word[0] == '('
+           || text_is_one_of(word, closing, ARRAY_LEN(closing));
+}
+
 /* text[i] is '{': behind {name}, or SIZE_MAX when it is a brace. One that is not closed
  * is said where the command is read. */
 static size_t skip_value(struct str text, size_t i)

@@ -55,6 +55,9 @@ enum shell_place shell_scan_value(struct shell_scan *scan);
  * appended, when it could be code there. */
 bool shell_quote(enum shell_place place, struct str value, struct strbuf *out);
 
+/* The shell runs a command that begins with this word itself. */
+bool shell_is_reserved(const char *word);
+
 /* An MLproject command does more than run one program with arguments: only a shell can
  * run it. {name} stands for a value, {{ and }} for braces. */
 bool shell_needed(struct str command);

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/vec.h"
 #include "core/spec/expr.h"
@@ -45,8 +46,10 @@ static void param_fini(struct param *param)
         free_text(param->items[i].spelling);
     }
     mem_free(param->items);
+    mem_free(param->weights);
     mem_free(param->name);
     expr_destroy(param->when);
+    expr_destroy(param->computed);
 }
 
 void space_destroy(struct space *space)
@@ -54,7 +57,7 @@ void space_destroy(struct space *space)
     if (space == NULL) {
         return;
     }
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         param_fini(&space->params[i]);
     }
     for (size_t i = 0; i < space->forbids_len; i++) {
@@ -70,9 +73,9 @@ void space_destroy(struct space *space)
     mem_free(space);
 }
 
-int32_t space_find(const struct space *space, const char *name)
+int32_t space_find_all(const struct space *space, const char *name)
 {
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         if (strcmp(space->params[i].name, name) == 0) {
             return (int32_t)i;
         }
@@ -80,7 +83,45 @@ int32_t space_find(const struct space *space, const char *name)
     return -1;
 }
 
+int32_t space_find(const struct space *space, const char *name)
+{
+    int32_t i = space_find_all(space, name);
+    return i < (int32_t)space->len ? i : -1;
+}
+
+double space_at(const struct space *space, size_t i, const double *x)
+{
+    if (i < space->len) {
+        return x[i];
+    }
+    const struct param *param = &space->params[i];
+    bool is_active =
+        param->when == nullptr || expr_eval(param->when, space, x) == TRUTH_TRUE;
+    return is_active ? expr_number(param->computed, space, x) : (double)NAN;
+}
+
+bool space_is_operand(const struct space *space, size_t i)
+{
+    AUTO_FREE bool *others = mem_alloc_array(space->len, sizeof *others);
+    bool found = false;
+    for (size_t k = 0; k < space->len; k++) {
+        others[k] = k != i;
+    }
+    for (size_t k = space->len; k < space_len_all(space) && !found; k++) {
+        found = expr_first_outside(space->params[k].computed, others) >= 0;
+    }
+    return found;
+}
+
 /* ---- conditions ---- */
+
+const struct expr *space_condition(const struct space *space, size_t i)
+{
+    const struct param *param = &space->params[i];
+    return param->when != nullptr || param->computed == nullptr
+               ? param->when
+               : expr_first_condition(param->computed, space);
+}
 
 void space_prune(const struct space *space, double *x)
 {
@@ -148,7 +189,7 @@ static double clamp(double v, double low, double high)
     if (v < low) {
         return low;
     }
-    return v > high ? high : v;
+    return MIN_OF(high, v);
 }
 
 double space_snap(const struct space *space, size_t i, double v)
@@ -196,17 +237,16 @@ uint64_t space_grid_len(const struct space *space, size_t i)
     return len != 0 ? len : space->params[i].grid;
 }
 
-/* v at 12 significant digits, if that moves it by little compared with `distance`. */
-static double tidy(double v, double distance)
+double space_shorten(double v, int digits, double error)
 {
     char text[NUM_TEXT_SIZE];
     double rounded = v;
-    int len = snprintf(text, sizeof text, "%.11e", v);
+    int len = snprintf(text, sizeof text, "%.*e", digits - 1, v);
     ASSERT(len > 0 && (size_t)len < sizeof text);
     if (num_parse_f64(str_from(text), &rounded) != ERR_OK) {
         return v;
     }
-    return fabs(rounded - v) < 1e-3 * distance ? rounded : v;
+    return fabs(rounded - v) < error ? rounded : v;
 }
 
 double space_grid_at(const struct space *space, size_t i, uint64_t k)
@@ -234,7 +274,7 @@ double space_grid_at(const struct space *space, size_t i, uint64_t k)
         v = param->low * (1.0 - share) + param->high * share;
         distance = (param->high - param->low) / steps;
     }
-    return clamp(tidy(v, distance), param->low, param->high);
+    return clamp(space_shorten(v, 12, 1e-3 * distance), param->low, param->high);
 }
 
 /* ---- typed values ---- */
@@ -272,12 +312,14 @@ void space_print_bound(const struct space *space,
 
 struct value space_value(const struct space *space, size_t i, double v)
 {
-    ASSERT(i < space->len);
+    ASSERT(i < space_len_all(space));
     const struct param *param = &space->params[i];
     if (isnan(v)) {
         return (struct value){ .kind = VALUE_NONE };
     }
-    if (param->kind == PARAM_FLOAT) {
+    /* As 2 ** k may be. */
+    bool is_inexact = i >= space->len && (v != nearbyint(v) || fabs(v) > 0x1p53);
+    if (param->kind == PARAM_FLOAT || is_inexact) {
         return (struct value){ .kind = VALUE_FLOAT,
                                .as.real = v,
                                .decimal_point = param->decimal_point };
@@ -295,7 +337,7 @@ static enum err_code encode_choice(const struct param *param,
                                    struct err *err)
 {
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
-    AUTO_VEC VEC(const char *) names = { 0 };
+    AUTO_VEC VEC(const char *) names = {};
     for (size_t k = 0; k < param->items_len; k++) {
         if (value_eq(param->items[k], value)) {
             *v_out = (double)k;
@@ -370,8 +412,9 @@ void space_print_json(const struct space *space, const double *x, struct strbuf 
 {
     bool first = true;
     strbuf_addc(out, '{');
-    for (size_t i = 0; i < space->len; i++) {
-        if (isnan(x[i])) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
+        double v = space_at(space, i, x);
+        if (isnan(v)) {
             continue;
         }
         if (!first) {
@@ -380,7 +423,7 @@ void space_print_json(const struct space *space, const double *x, struct strbuf 
         first = false;
         json_emit_str(str_from(space->params[i].name), out);
         strbuf_addc(out, ':');
-        value_print_json(space_value(space, i, x[i]), out);
+        value_print_json(space_value(space, i, v), out);
     }
     strbuf_addc(out, '}');
 }

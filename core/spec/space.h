@@ -5,7 +5,8 @@
  * order of the file ("internal values"): a float or int parameter holds its value, a
  * choice the index of the chosen item, an inactive parameter NaN. Samplers, history,
  * store and wire all carry points in this form; struct value is for people and
- * programs.
+ * programs. Computed parameters follow the others in `params`, but are not part of a
+ * point: only code that passes or stores values sees them, through space_at.
  *
  * A space is immutable once built and may be shared between threads.
  */
@@ -44,21 +45,25 @@ struct param {
     double warp;       /* only in a sampler's own copy: see logscale_warp; 0: none */
     bool ordered;      /* a choice whose items are numbers, searched by their order */
     uint32_t grid; /* grid: N points of a float for the grid sampler; 0: not given */
-    bool decimal_point;        /* of a float's values, see struct value */
-    bool typed_before_rules_5; /* choices such as [1e5, 2.5e5], now passed as digits */
-    struct value *items;       /* choices, in the file's order */
+    bool decimal_point;  /* of a float's values, see struct value */
+    struct value *items; /* choices, in the file's order */
     size_t items_len;
-    bool has_guess;    /* the user expects good results near `guess` */
-    double guess;      /* a legal internal value */
-    struct expr *when; /* active only when this is true; NULL: always */
-    bool in_command;   /* in an open space: the command passes it, so trials use it
-                          without asking for it */
-    uint32_t line;     /* of the file, for messages */
+    double center, sigma; /* of a normal prior, see prior.h; sigma 0: none */
+    double *weights;      /* of the choices; NULL: equal */
+    bool has_guess;       /* the user expects good results near `guess` */
+    double guess;         /* a legal internal value */
+    struct expr *when;    /* active only when this is true; NULL: always */
+    struct expr
+        *computed;   /* its value, an int or float without bounds; NULL: searched */
+    bool in_command; /* in an open space: the command passes it, so trials use it
+                        without asking for it */
+    uint32_t line;   /* of the file, for messages */
 };
 
 struct space {
     struct param *params; /* in the file's order */
     size_t len;
+    size_t computed_len;   /* further `params` */
     uint32_t *topo;        /* parameter indexes, conditions before what they guard */
     struct expr **forbids; /* points where one of these is true are not tried */
     size_t forbids_len;
@@ -66,11 +71,8 @@ struct space {
     struct linear *relations; /* what they leave to sums of parameters */
     size_t relations_len;
     bool relations_steer; /* a condition depends on a parameter of these */
-    bool old_rules; /* of a sweep that began before SWEEP_RULES 2: expressions compare
-                       doubles as they are, and points are only drawn */
-    bool keeps_spelling;     /* values are passed as typed, see struct value */
-    bool overrides_spelling; /* the key `spelling` differs from the rules' default */
-    bool python_spelling;    /* programs get values as Python's str() prints them */
+    bool keeps_spelling;  /* values are passed as typed, see struct value */
+    bool python_spelling; /* programs get values as Python's str() prints them */
     bool open; /* trials ask for their parameters and may add new ones; len may be 0,
                   and a point may lack any parameter that is not in_command */
 };
@@ -80,6 +82,23 @@ void space_destroy(struct space *space);
 
 /* Index of the parameter `name`, or -1. */
 int32_t space_find(const struct space *space, const char *name);
+
+/* The number of parameters, and space_find, with the computed ones. */
+static inline size_t space_len_all(const struct space *space)
+{
+    return space->len + space->computed_len;
+}
+int32_t space_find_all(const struct space *space, const char *name);
+
+/* The internal value of parameter i, which may be computed, at the point x. */
+double space_at(const struct space *space, size_t i, const double *x);
+
+/* A condition without which parameter i is inactive: its own, or that of a parameter
+ * from which it is computed. NULL: it is always active. */
+const struct expr *space_condition(const struct space *space, size_t i);
+
+/* Whether a computed parameter depends on parameter i, which is not computed. */
+bool space_is_operand(const struct space *space, size_t i);
 
 /* True if a trial uses parameter i only after it has asked for it. */
 static inline bool space_is_on_request(const struct space *space, size_t i)
@@ -115,6 +134,9 @@ uint64_t space_grid_len(const struct space *space, size_t i);
  * and rounded to 12 significant digits where that is much less than their distance. */
 double space_grid_at(const struct space *space, size_t i, uint64_t k);
 
+/* v at so many significant digits, if that moves it by less than `error`. */
+double space_shorten(double v, int digits, double error);
+
 /* Number of distinct points ignoring conditions and forbids, 0 when infinite,
  * UINT64_MAX when it does not fit. */
 uint64_t space_size(const struct space *space);
@@ -136,7 +158,6 @@ struct value space_value(const struct space *space, size_t i, double v);
 /* The internal value of typed value `value` for parameter i, checked against its bounds
  * and items. ERR_INVALID with a message that names parameter, value and what was
  * expected. */
-MUST_USE
 enum err_code space_encode(const struct space *space,
                            size_t i,
                            struct value value,

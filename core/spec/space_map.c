@@ -41,9 +41,27 @@ bool space_same_spelling(const struct param *a, const struct param *b)
     return same;
 }
 
+static bool same_expr(const struct expr *a, const struct expr *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(expr_text(a), expr_text(b)) == 0;
+}
+
+static bool same_computed(const struct space *a, const struct space *b)
+{
+    bool same = a->computed_len == b->computed_len;
+    for (size_t k = 0; same && k < a->computed_len; k++) {
+        const struct param *of_a = &a->params[a->len + k];
+        const struct param *of_b = &b->params[b->len + k];
+        same = strcmp(of_a->name, of_b->name) == 0
+               && same_expr(of_a->computed, of_b->computed)
+               && same_expr(of_a->when, of_b->when);
+    }
+    return same;
+}
+
 bool space_extends_layout(const struct space *a, const struct space *b)
 {
-    if (a->open != b->open || a->len > b->len) {
+    if (a->open != b->open || a->len > b->len || !same_computed(a, b)) {
         return false;
     }
     for (size_t i = a->len; i < b->len; i++) {
@@ -63,11 +81,6 @@ bool space_extends_layout(const struct space *a, const struct space *b)
     return true;
 }
 
-static bool same_expr(const struct expr *a, const struct expr *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(expr_text(a), expr_text(b)) == 0;
-}
-
 static bool same_values(const struct param *a, const struct param *b)
 {
     bool same = a->kind == b->kind && a->low == b->low && a->high == b->high
@@ -81,7 +94,8 @@ static bool same_values(const struct param *a, const struct param *b)
 
 bool space_same_points(const struct space *a, const struct space *b)
 {
-    bool same = a->len == b->len && a->forbids_len == b->forbids_len;
+    bool same =
+        a->len == b->len && a->forbids_len == b->forbids_len && same_computed(a, b);
     for (size_t i = 0; same && i < a->len; i++) {
         const struct param *of_a = &a->params[i];
         const struct param *of_b = &b->params[i];
@@ -132,7 +146,7 @@ static int32_t find_near(const struct space *to, size_t i, const char *name)
     if (i < to->len && strcmp(to->params[i].name, name) == 0) {
         return (int32_t)i;
     }
-    return space_find(to, name);
+    return space_find_all(to, name);
 }
 
 bool space_map_point(const struct space *from,
@@ -144,14 +158,25 @@ bool space_map_point(const struct space *from,
     for (size_t i = 0; i < to->len; i++) {
         x_to_out[i] = (double)NAN;
     }
-    for (size_t i = 0; i < from->len; i++) {
-        if (isnan(x_from[i])) {
+    for (size_t i = 0; i < space_len_all(from); i++) {
+        double v = space_at(from, i, x_from);
+        int32_t at = isnan(v) ? -1 : find_near(to, i, from->params[i].name);
+        if (isnan(v) || at >= (int32_t)to->len || (at < 0 && i >= from->len)) {
             continue;
         }
-        int32_t at = find_near(to, i, from->params[i].name);
         if (at < 0
-            || !space_map_value(to, (size_t)at, space_value(from, i, x_from[i]),
+            || !space_map_value(to, (size_t)at, space_value(from, i, v),
                                 &x_to_out[at])) {
+            return false;
+        }
+    }
+    /* A trial that got another value than `to` computes is outside that space. */
+    for (size_t i = to->len; i < space_len_all(to); i++) {
+        int32_t at = space_find_all(from, to->params[i].name);
+        if (at >= 0
+            && !value_eq(
+                space_value(from, (size_t)at, space_at(from, (size_t)at, x_from)),
+                space_value(to, i, space_at(to, i, x_to_out)))) {
             return false;
         }
     }

@@ -9,13 +9,14 @@
 #include "base/glob.h"
 #include "base/json.h"
 
-#define KEEP_FILES_BEST  5
-#define KEEP_FILES_BYTES ((uint64_t)20 * 1024 * 1024 * 1024)
+#define KEEP_FILES_BEST   5
+#define KEEP_FILES_BYTES  ((uint64_t)20 * 1024 * 1024 * 1024)
+#define KEEP_OTHERS_BYTES ((uint64_t)1 << 20)
 
 static void read_path(struct spec_item item, struct artifact_rule *rule)
 {
     const char *text = NULL;
-    struct err problem = { 0 };
+    struct err problem = {};
     if (!spec_text(item, &text)) {
         return;
     }
@@ -95,6 +96,7 @@ void spec_read_keep_files(struct spec_item item, struct sweep_spec *spec)
     *keep = (struct keep_files){ .best = spec->no_objective ? ARTIFACT_KEEP_MAX
                                                             : KEEP_FILES_BEST,
                                  .bytes = KEEP_FILES_BYTES,
+                                 .others_bytes = KEEP_OTHERS_BYTES,
                                  .given = item.node != NULL };
     if (item.node != NULL && item.node->kind == YAML_SCALAR) {
         spec_bool(item, &is_on);
@@ -102,6 +104,7 @@ void spec_read_keep_files(struct spec_item item, struct sweep_spec *spec)
         struct spec_map map = spec_map(item);
         spec_u32(spec_key(&map, "best"), 1, ARTIFACT_KEEP_MAX, &keep->best);
         spec_size(spec_key(&map, "size"), &keep->bytes);
+        spec_size(spec_key(&map, "others"), &keep->others_bytes);
         spec_map_end(&map);
     }
     keep->best = is_on && keep->bytes > 0 ? keep->best : 0;
@@ -115,8 +118,12 @@ static void print_keep_files(const struct keep_files *keep, struct strbuf *out)
     char size[NUM_TEXT_SIZE];
     (void)num_format_size_bytes(keep->bytes, size);
     if (keep->best > 0) {
-        strbuf_addf(out, "keep_files: {best: %" PRIu32 ", size: %s}\n", keep->best,
-                    size);
+        strbuf_addf(out, "keep_files: {best: %" PRIu32 ", size: %s", keep->best, size);
+        (void)num_format_size_bytes(keep->others_bytes, size);
+        if (keep->others_bytes != KEEP_OTHERS_BYTES) {
+            strbuf_addf(out, ", others: %s", size);
+        }
+        strbuf_adds(out, "}\n");
     } else if (keep->bytes == 0) { /* unlike `false`, it keeps no checkpoint */
         strbuf_adds(out, "keep_files: {size: 0B}\n");
     } else {
@@ -150,13 +157,4 @@ void spec_print_artifacts(const struct sweep_spec *spec, struct strbuf *out)
     if (spec->keep_files.given) {
         print_keep_files(&spec->keep_files, out);
     }
-}
-
-void spec_print_kept(const struct sweep_spec *spec, struct strbuf *out)
-{
-    for (size_t i = 0; i < spec->artifacts_len; i++) {
-        strbuf_adds(out, i == 0 ? "[" : ", ");
-        print_rule(&spec->artifacts[i], out);
-    }
-    strbuf_adds(out, spec->artifacts_len > 0 ? "]" : "[]");
 }

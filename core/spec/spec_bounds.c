@@ -104,7 +104,7 @@ static bool read_name(struct spec_item item,
     int32_t i =
         item.node->kind == YAML_SCALAR ? space_find(space, item.node->text) : -1;
     if (i < 0) {
-        AUTO_VEC VEC(const char *) names = { 0 };
+        AUTO_VEC VEC(const char *) names = {};
         for (size_t k = 0; k < space->len; k++) {
             vec_push(&names, space->params[k].name);
         }

@@ -39,7 +39,6 @@ void spec_read_checkpoint(struct spec_item item, struct sweep_spec *spec)
     }
     if (spec_is(item, "auto")) {
         run->checkpoint = CHECKPOINT_AUTO;
-        spec_needs_agent(spec, 10, "sweeps with 'run.checkpoint: auto'");
         return;
     }
     if (item.node->kind != YAML_MAP || item.node->len == 0) {
@@ -51,9 +50,6 @@ void spec_read_checkpoint(struct spec_item item, struct sweep_spec *spec)
     struct spec_map map = spec_map(item);
     read_checkpoint_path(spec_key(&map, "path"), run);
     spec_bool(spec_key(&map, "keep"), &run->keeps_checkpoint_dir);
-    if (run->keeps_checkpoint_dir) {
-        spec_needs_agent(spec, 11, "sweeps with 'run.checkpoint.keep'");
-    }
     spec_map_end(&map);
 }
 
@@ -77,7 +73,6 @@ static bool is_usable(struct spec_item item, struct sweep_spec *spec)
     if (item.node == NULL) {
         return false;
     }
-    spec_needs_agent(spec, 10, "sweeps that tell their program to save or resume");
     return spec->run.checkpoint != CHECKPOINT_NONE
            || spec_fail(item,
                         "'%s' needs the trial's files: add 'checkpoint: auto' to 'run'",
@@ -101,7 +96,7 @@ void spec_print_resume(const struct sweep_spec *spec, struct strbuf *out)
 void spec_read_resume_from(struct spec_item item, struct sweep_spec *spec)
 {
     const char *pattern = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (!is_usable(item, spec) || !spec_text(item, &pattern)) {
         return;
     }
@@ -129,7 +124,7 @@ void spec_read_epochs(struct spec_item item, struct sweep_spec *spec)
     if (item.node == NULL || spec->space == NULL) {
         return;
     }
-    int32_t index = space_find(spec->space, text_or(item.node->text, ""));
+    int32_t index = space_find_all(spec->space, text_or(item.node->text, ""));
     if (index >= 0) {
         spec->run.epochs_param = (uint32_t)index + 1;
     } else {

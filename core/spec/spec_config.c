@@ -110,7 +110,7 @@ static bool is_unquoted_name(const struct yaml_node *node, const struct space *s
         return false;
     }
     const char *name = node->keys[0]->text;
-    return space_find(space, name) >= 0
+    return space_find_all(space, name) >= 0
            || placeholder_find(str_from(name)) != PLACEHOLDER_NONE;
 }
 
@@ -157,12 +157,13 @@ static void read_set(struct spec_item item, struct sweep_spec *spec)
 static void read_new_name(struct spec_item item, struct sweep_spec *spec)
 {
     struct config_spec *config = spec->config;
-    AUTO_VEC VEC(const char *) known = { 0 };
+    AUTO_VEC VEC(const char *) known = {};
     const char *name = NULL;
     if (!spec_text(item, &name)) {
         return;
     }
-    if (space_find(spec->space, name) >= 0 || config_entries_have(&config->set, name)) {
+    if (space_find_all(spec->space, name) >= 0
+        || config_entries_have(&config->set, name)) {
         vec_push(&config->new_names, mem_strdup(name));
         return;
     }
@@ -260,7 +261,7 @@ static void check_set_keeps_params(struct spec_item item, const struct sweep_spe
     const struct config_entries *set = &spec->config->set;
     for (size_t i = 0; i < set->list.len; i++) {
         const struct config_entry *entry = &set->list.ptr[i];
-        int32_t param = space_find(spec->space, entry->name);
+        int32_t param = space_find_all(spec->space, entry->name);
         if (param >= 0
             && !command_uses_param(value_template_words(entry->value), (size_t)param)) {
             spec_fail(item,
@@ -436,10 +437,11 @@ print_variable(const struct sweep_spec *spec, struct str name, struct strbuf *ou
 {
     AUTO_FREE char *text = mem_strndup(name.ptr, name.len);
     enum placeholder placeholder = placeholder_find(name);
-    if (space_find(spec->space, text) >= 0) {
+    if (space_find_all(spec->space, text) >= 0) {
         strbuf_adds(out, "$WINNOW_PARAM_");
     } else if (placeholder == PLACEHOLDER_NONE || placeholder == PLACEHOLDER_CONFIG
                || placeholder == PLACEHOLDER_ARGS_JSON_FILE
+               || placeholder == PLACEHOLDER_MODEL_FILE
                || placeholder == PLACEHOLDER_LATEST_CHECKPOINT) {
         return false;
     } else if (placeholder == PLACEHOLDER_CHECKPOINT_DIR
@@ -485,8 +487,7 @@ expand_metric_path(struct spec_item item, const struct sweep_spec *spec, char **
 
 void spec_expand_metric_paths(struct spec_item item, struct sweep_spec *spec)
 {
-    for (size_t i = 0; spec->rules >= 4 && spec->space != NULL && i < spec->metrics_len;
-         i++) {
+    for (size_t i = 0; spec->space != NULL && i < spec->metrics_len; i++) {
         struct metric_source *source = &spec->metrics[i];
         bool has_path = source->kind != METRIC_PATTERN && source->kind != METRIC_PRESET;
         if (has_path && source->text != NULL) {

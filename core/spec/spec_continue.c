@@ -3,13 +3,14 @@
 #include "core/spec/spec_continue.h"
 
 #include "base/json.h"
+#include "base/minmax.h"
 #include "base/shell_word.h"
+#include "core/spec/spec_config.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
 
-#define CONTINUE_RULES 11
-
-const struct trial_source *spec_source(const struct sweep_spec *spec, uint32_t number)
+static const struct trial_source *first_source(const struct sweep_spec *spec,
+                                               uint32_t number)
 {
     uint32_t trial = run_of_number(number).trial;
     return spec->continues != NULL && trial < spec->continues->sources.len
@@ -17,11 +18,43 @@ const struct trial_source *spec_source(const struct sweep_spec *spec, uint32_t n
                : NULL;
 }
 
+bool spec_inherits_seed(const struct sweep_spec *spec, uint32_t number)
+{
+    const struct trial_source *first = first_source(spec, number);
+    return first != nullptr && run_of_number(number).run <= first->seeds.len + 1;
+}
+
+const struct trial_source *spec_source(const struct sweep_spec *spec, uint32_t number)
+{
+    const struct trial_source *first = first_source(spec, number);
+    uint32_t run = run_of_number(number).run;
+    return run > 1 && spec_inherits_seed(spec, number) ? &first->seeds.ptr[run - 2]
+                                                       : first;
+}
+
+uint32_t spec_trial_runs(const struct sweep_spec *spec, uint32_t number)
+{
+    const struct trial_source *first = first_source(spec, number);
+    return first != nullptr && spec->continues->has_seeds
+               ? MIN_OF(spec->repeats.most, (uint32_t)first->seeds.len + 1)
+               : spec->repeats.most;
+}
+
 const struct trial_source *spec_source_of_files(const struct sweep_spec *spec,
                                                 uint32_t number)
 {
     const struct trial_source *source = spec_source(spec, number);
     return source != NULL && spec->continues->takes_files ? source : NULL;
+}
+
+bool spec_is_second_stage(const struct sweep_spec *spec)
+{
+    return spec->continues != nullptr && !spec->continues->resumes;
+}
+
+bool spec_resumes(const struct sweep_spec *spec)
+{
+    return spec->run.checkpoint != CHECKPOINT_NONE && !spec_is_second_stage(spec);
 }
 
 /* ---- parsing ---- */
@@ -36,11 +69,13 @@ static void read_curve(struct spec_item item, struct trial_source *source)
 {
     for (size_t i = 0; spec_list(item, SOURCE_STEPS_MAX) && i < item.node->len; i++) {
         const struct yaml_node *pair = item.node->items[i];
-        struct source_step point = { 0 };
-        if (pair->kind != YAML_SEQ || pair->len != 2
+        struct source_step point = {};
+        if (pair->kind != YAML_SEQ || pair->len < 2 || pair->len > 3
             || yaml_as_i64(pair->items[0], &point.step) != ERR_OK
-            || yaml_as_f64(pair->items[1], &point.value) != ERR_OK) {
-            spec_fail(spec_at(item, pair), "expected [STEP, VALUE]");
+            || yaml_as_f64(pair->items[1], &point.value) != ERR_OK
+            || (pair->len > 2
+                && yaml_as_i64(pair->items[2], &point.time_ms) != ERR_OK)) {
+            spec_fail(spec_at(item, pair), "expected [STEP, VALUE, TIME]");
             return;
         }
         vec_push(&source->curve, point);
@@ -48,15 +83,33 @@ static void read_curve(struct spec_item item, struct trial_source *source)
     }
 }
 
+static struct trial_source read_run(struct spec_map *map)
+{
+    struct trial_source source = { read_text(spec_need(map, "trial", "")),
+                                   .run = read_text(spec_need(map, "run", "")) };
+    spec_u32(spec_key(map, "number"), 0, UINT32_MAX, &source.number);
+    spec_u32(spec_key(map, "seed"), 0, UINT32_MAX, &source.seed);
+    spec_u32(spec_key(map, "repeat"), 1, RUNS_MAX, &source.repeat);
+    source.output_dir = read_text(spec_key(map, "output_dir"));
+    source.model = read_text(spec_key(map, "model"));
+    struct spec_item next = spec_key(map, "next_step");
+    if (next.node != nullptr && yaml_as_i64(next.node, &source.next_step) != ERR_OK) {
+        spec_fail(next, "expected a step");
+    }
+    read_curve(spec_key(map, "curve"), &source);
+    return source;
+}
+
 static struct trial_source read_source(struct spec_item item)
 {
     struct spec_map map = spec_map(item);
-    struct trial_source source = { read_text(spec_need(&map, "trial", "")),
-                                   .run = read_text(spec_need(&map, "run", "")) };
-    spec_u32(spec_key(&map, "number"), 0, UINT32_MAX, &source.number);
-    spec_u32(spec_key(&map, "seed"), 0, UINT32_MAX, &source.seed);
-    source.output_dir = read_text(spec_key(&map, "output_dir"));
-    read_curve(spec_key(&map, "curve"), &source);
+    struct trial_source source = read_run(&map);
+    struct spec_item seeds = spec_key(&map, "seeds");
+    for (size_t i = 0; spec_list(seeds, RUNS_MAX - 1) && i < seeds.node->len; i++) {
+        struct spec_map seed = spec_map(spec_at(seeds, seeds.node->items[i]));
+        vec_push(&source.seeds, read_run(&seed));
+        spec_map_end(&seed);
+    }
     spec_need(&map, "params", "");
     spec_map_end(&map);
     return source;
@@ -73,6 +126,7 @@ static void read_pinned(struct spec_map *map, struct continue_spec *self)
     for (size_t i = 0; spec_list(points, CONTINUED_TRIALS_MAX) && i < points.node->len;
          i++) {
         vec_push(&self->sources, read_source(spec_at(points, points.node->items[i])));
+        self->has_seeds |= self->sources.ptr[i].seeds.len > 0;
     }
 }
 
@@ -94,6 +148,8 @@ static struct continue_spec *read_continue(struct spec_item item)
     }
     self->takes_files = true;
     spec_bool(spec_key(&map, "files"), &self->takes_files);
+    self->resumes = true;
+    spec_bool(spec_key(&map, "resume"), &self->resumes);
     read_pinned(&map, self);
     if (spec_map_end(&map) && (self->best > 0) == (self->trials.len > 0)) {
         spec_fail(item, "'continue' takes either 'best' or a list of 'trials'");
@@ -104,13 +160,34 @@ static struct continue_spec *read_continue(struct spec_item item)
     return self;
 }
 
-void spec_read_continue(struct spec_item item, struct sweep_spec *spec)
+static void check_models(struct spec_item item, const struct continue_spec *self)
 {
-    if (item.node == NULL) {
+    if (self == nullptr || !self->takes_files) {
+        spec_fail(item, "{model_file} is the model of a trial that is continued with "
+                        "its files; see winnow continue");
         return;
     }
-    struct continue_spec *self = spec->continues = read_continue(item);
-    spec_needs_agent(spec, CONTINUE_RULES, "sweeps with 'continue'");
+    for (size_t i = 0; i < self->sources.len; i++) {
+        if (self->sources.ptr[i].model == nullptr) {
+            spec_fail(item,
+                      "{model_file} has no value, because no file of %s looks like a "
+                      "model; name the file instead",
+                      self->sources.ptr[i].name);
+            return;
+        }
+    }
+}
+
+void spec_read_continue(struct spec_item item, struct sweep_spec *spec)
+{
+    struct continue_spec *self = item.node != nullptr ? read_continue(item) : nullptr;
+    if (spec_uses(spec, PLACEHOLDER_MODEL_FILE)) {
+        check_models(item, self);
+    }
+    if (self == nullptr) {
+        return;
+    }
+    spec->continues = self;
     if (spec->space == NULL || item.r->faults->len > 0) {
         return;
     }
@@ -172,6 +249,16 @@ struct continue_spec *continue_spec_stored(const char *text)
     return spec;
 }
 
+static void source_fini(struct trial_source *source)
+{
+    mem_free(source->name);
+    mem_free(source->run);
+    mem_free(source->output_dir);
+    mem_free(source->model);
+    vec_fini(&source->curve);
+    vec_fini(&source->seeds);
+}
+
 void continue_spec_cleanup(struct continue_spec **spec)
 {
     struct continue_spec *self = mem_take(spec);
@@ -179,10 +266,11 @@ void continue_spec_cleanup(struct continue_spec **spec)
         return;
     }
     for (size_t i = 0; i < self->sources.len; i++) {
-        mem_free(self->sources.ptr[i].name);
-        mem_free(self->sources.ptr[i].run);
-        mem_free(self->sources.ptr[i].output_dir);
-        vec_fini(&self->sources.ptr[i].curve);
+        struct trial_source *source = &self->sources.ptr[i];
+        for (size_t k = 0; k < source->seeds.len; k++) {
+            source_fini(&source->seeds.ptr[k]);
+        }
+        source_fini(source);
     }
     vec_fini(&self->sources);
     vec_destroy_all(&self->trials, mem_free);
@@ -201,7 +289,7 @@ void command_text_of(const struct yaml_node *command, struct strbuf *out)
     }
     for (size_t i = 0; command != NULL && i < command->len; i++) {
         strbuf_adds(out, i > 0 ? " " : "");
-        shell_word_add(text_or(command->items[i]->text, ""), " ", out);
+        shell_word_add(text_or(command->items[i]->text, ""), "\n", out);
     }
 }
 

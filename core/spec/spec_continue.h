@@ -20,14 +20,18 @@
 struct source_step {
     int64_t step;
     double value;
+    int64_t time_ms; /* 0: unknown */
 };
 
 struct trial_source {
     char *name, *run;
     uint32_t number, seed; /* as its program got them */
+    uint32_t repeat;       /* the same; 0: that of the run that continues it */
     char *output_dir;      /* its checkpoint directory, if that was kept; or NULL */
-    VEC(struct source_step) curve; /* of the objective; empty if it is not continued */
-    int64_t next_step;             /* after that curve; 0: there is none */
+    char *model;           /* an artifact, or a path in that directory; may be NULL */
+    VEC(struct source_step) curve;  /* of the objective; empty if it is not continued */
+    int64_t next_step;              /* after the source's last; 0: steps start anew */
+    VEC(struct trial_source) seeds; /* of its trial's further runs, in their order */
 };
 
 struct continue_spec {
@@ -35,16 +39,29 @@ struct continue_spec {
     uint32_t best;      /* 0: `trials` names them */
     VEC(char *) trials; /* as "3" or "3.2" */
     bool takes_files;
-    VEC(char *) patterns;             /* the sources' `artifacts` */
+    bool resumes;         /* false: each attempt starts from the source's files */
+    bool has_seeds;       /* some source has */
+    VEC(char *) patterns; /* the sources' `artifacts` */
     VEC(struct trial_source) sources; /* by trial; spec->enqueued has their points */
     char *printed;
 };
 
-/* NULL if the run with this number (run_number) has no source. */
+/* NULL if the run with this number (run_number) has no source. A run beyond the
+ * source's seeds has that of the first run. */
 const struct trial_source *spec_source(const struct sweep_spec *spec, uint32_t number);
 /* The same, but also NULL if it gets only the parameters. */
 const struct trial_source *spec_source_of_files(const struct sweep_spec *spec,
                                                 uint32_t number);
+
+/* `repeats`, but no more than the trial's source has seeds, if those are continued. */
+uint32_t spec_trial_runs(const struct sweep_spec *spec, uint32_t number);
+/* Whether the run has the seed of its source. */
+bool spec_inherits_seed(const struct sweep_spec *spec, uint32_t number);
+
+/* Another program than its sources', which may need only some of their parameters. */
+bool spec_is_second_stage(const struct sweep_spec *spec);
+/* Whether an attempt gets the files of the one before it. */
+bool spec_resumes(const struct sweep_spec *spec);
 
 void spec_read_continue(struct spec_item item, struct sweep_spec *spec);
 void spec_print_continue(const struct sweep_spec *spec, struct strbuf *out);
@@ -53,7 +70,7 @@ void spec_print_continue(const struct sweep_spec *spec, struct strbuf *out);
 enum err_code continue_spec_of_text(const char *text,
                                     const char *file_name,
                                     struct continue_spec **out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 /* The same for a file that was accepted before; owned, or NULL. */
 struct continue_spec *continue_spec_stored(const char *text) MUST_USE;
 void continue_spec_cleanup(struct continue_spec **spec);
@@ -65,6 +82,6 @@ void command_text_of(const struct yaml_node *command, struct strbuf *out);
 /* Gives the file *text, which is owned, the parameters of the source's file that it
  * does not define itself, and the keys that follow from `continue`. */
 enum err_code
-continue_text_inherit(char **text, const char *source_text, struct err *err) MUST_USE;
+continue_text_inherit(char **text, const char *source_text, struct err *err);
 
 #endif

@@ -34,9 +34,7 @@ static const char *find_obstacle(const struct sweep_spec *spec, size_t i)
         return "it needs a single objective, and no constraints";
     }
     if (!spec->sampler->sets_fidelity) {
-        return spec->rules < 11
-                   ? "this sweep began before winnow had it; start a new one with --new"
-                   : "it needs the sampler 'auto'";
+        return "it needs the sampler 'auto'";
     }
     return spec->budget.trials == 0 && spec->budget.time_ms == 0
                ? "its schedule needs 'budget.trials' or 'budget.time'"
@@ -51,7 +49,6 @@ void spec_read_fidelity(struct spec_item item, struct sweep_spec *spec)
     if (i < 0) {
         return;
     }
-    spec_needs_agent(spec, 11, "sweeps with a fidelity");
     if (spec_reproduces_trial(spec)) {
         return; /* its only point is given, at whatever level */
     }

@@ -44,7 +44,7 @@ static void read_code(struct spec_item list, struct sweep_spec *spec)
     spec->code = mem_alloc_array(spec->code_len, sizeof *spec->code);
     for (size_t i = 0; i < spec->code_len; i++) {
         struct spec_item item = spec_at(list, list.node->items[i]);
-        struct err problem = { 0 };
+        struct err problem = {};
         char *path = spec->code[i] = spec_relative_path(item);
         if (path == NULL || strcmp(path, ".") == 0) {
             continue;
@@ -142,7 +142,7 @@ void spec_read_files(struct spec_map *file, struct sweep_spec *spec)
 {
     struct spec_item inputs = spec_key(file, "inputs");
     for (size_t i = 0; spec->space != NULL && i < spec->inputs.len; i++) {
-        if (space_find(spec->space, spec->inputs.ptr[i].name) >= 0) {
+        if (space_find_all(spec->space, spec->inputs.ptr[i].name) >= 0) {
             spec_fail(spec_at(inputs, inputs.node->keys[i]),
                       "'%s' is both an input and a parameter; rename one",
                       spec->inputs.ptr[i].name);

@@ -19,7 +19,7 @@ enum spec_key_flag {
     KEY_SWEEP_STEPS = 1u << 7, /* likewise, for sweeps */
 
     KEY_COMPLETED = 1u << 8,       /* shell completion offers it for `edit` */
-    KEY_NOT_SENT = 1u << 9,        /* agents do not need it, and older ones reject it */
+    KEY_NOT_SENT = 1u << 9,        /* agents do not need it */
     KEY_NOT_REPRODUCED = 1u << 10, /* the reproduction of a trial drops it */
     KEY_RARE = 1u << 11,           /* errors list it after the other known keys */
     KEY_REPEATS = 1u << 12,        /* edits may give finished trials more runs */

@@ -29,7 +29,7 @@ static void check_pattern(struct spec_item item)
     pattern_destroy(pattern);
     if (metrics == 0) {
         spec_fail(item, "the pattern needs a named group for a metric, such as "
-                        "(?<accuracy>[0-9.]+)");
+                        "(?<accuracy>\\S+)");
     }
 }
 
@@ -43,7 +43,7 @@ static void read_pattern(struct source_item item, struct metric_source *source)
 
 static void read_preset(struct source_item item, struct metric_source *source)
 {
-    AUTO_VEC VEC(const char *) known = { 0 };
+    AUTO_VEC VEC(const char *) known = {};
     if (metric_preset_find(source->text) != NULL) {
         return;
     }
@@ -67,10 +67,6 @@ static void read_path(struct source_item item, struct metric_source *source)
         spec_fail(item.value, "the path must be inside the trial's working directory, "
                               "begin with $WINNOW_TMP, or contain {run_id}");
         return;
-    }
-    if (inner == NULL) {
-        spec_needs_agent(item.spec, 11,
-                         "sweeps with metrics files outside the project");
     }
     for (size_t at = str_chr(path, '$'); at < path.len;) {
         struct str rest = str_sub(path, at, path.len);

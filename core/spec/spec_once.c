@@ -56,12 +56,6 @@ static const char *find_comparison(const struct sweep_spec *spec)
 
 void spec_finish_once(struct spec_item root, struct sweep_spec *spec)
 {
-    if (spec->once || spec->no_objective || has(root, "inputs") || has(root, "outputs")
-        || has(root, "code") || has(root, "params")) {
-        spec_needs_agent(spec, 4,
-                         "sweeps with inputs, outputs, code or params, or without a "
-                         "space or an objective");
-    }
     if (spec->once) {
         spec->budget.trials = 1;
         spec->budget.count_failed = true;

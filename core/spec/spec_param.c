@@ -4,27 +4,33 @@
 #include "core/spec/spec_space.h"
 
 #include "base/map.h"
+#include "base/minmax.h"
 #include "core/spec/internal.h"
+#include "core/spec/prior.h"
 #include "core/spec/range_text.h"
 
 #include <math.h>
 
 /* Scaled bounds stay exact in a double up to here. */
 #define EXACT_MAX 9007199254740992.0
+/* With less of a normal distribution in the range, rounding would distort the draws. */
+#define NORMAL_MASS_MIN 1e-9
 enum {
     DECIMALS_MAX = 22
 };
 
 static const char *const kinds[] = { "float", "int", "choice" };
-static const char *const param_keys[] = { "float", "int",     "choice",  "scale",
-                                          "step",  "grid",    "ordered", "when",
-                                          "guess", "fidelity" };
+static const char *const param_keys[] = { "float",  "int",      "choice",  "scale",
+                                          "step",   "grid",     "ordered", "when",
+                                          "guess",  "fidelity", "value",   "normal",
+                                          "weights" };
 
 /* Which keys go with which kind, in the order of enum param_kind. */
-static const char *const kind_keys[PARAM_KIND_NR][7] = {
-    [PARAM_FLOAT] = { "float", "scale", "step", "grid", "when", "guess", "fidelity" },
-    [PARAM_INT] = { "int", "scale", "step", "when", "guess", "fidelity", NULL },
-    [PARAM_CHOICE] = { "choice", "ordered", "when", "guess", NULL, NULL, NULL },
+static const char *const kind_keys[PARAM_KIND_NR][8] = {
+    [PARAM_FLOAT] = { "float", "scale", "step", "grid", "when", "guess", "fidelity",
+                      "normal" },
+    [PARAM_INT] = { "int", "scale", "step", "when", "guess", "fidelity", "normal" },
+    [PARAM_CHOICE] = { "choice", "ordered", "when", "guess", "weights" },
 };
 
 /* ---- choices ---- */
@@ -71,7 +77,7 @@ static void refuse_pair(struct spec_item item, const struct param *param)
 
 static bool check_distinct(struct spec_item item, const struct param *param)
 {
-    struct map_str seen = { 0 };
+    struct map_str seen = {};
     bool distinct = true;
     for (size_t i = 0; i < param->items_len && distinct; i++) {
         struct strbuf AUTO_STRBUF key = STRBUF_INIT(PARAM_VALUE_BYTES_MAX + 2);
@@ -107,7 +113,7 @@ static bool read_items(struct spec_item item, struct param *param)
     param->items = mem_alloc_array(node->len, sizeof *param->items);
     param->ordered = true;
     for (size_t i = 0; i < node->len; i++) {
-        struct value value = { 0 };
+        struct value value = {};
         struct strbuf AUTO_STRBUF list = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
         if (!spec_choice(spec_at(item, node->items[i]), &list, &value)) {
             return false;
@@ -170,11 +176,6 @@ static int decimals_of(double v)
     return digits > 0 ? (int)digits : 0;
 }
 
-static int max_int(int a, int b)
-{
-    return a > b ? a : b;
-}
-
 static void check_step(struct spec_item item, const char *name, struct param *param)
 {
     char found[SPEC_DESCRIBE_SIZE];
@@ -196,8 +197,8 @@ static void check_step(struct spec_item item, const char *name, struct param *pa
         spec_fail(item, "'step' and 'scale: log' cannot be combined in '%s'", name);
         return;
     }
-    int decimals = max_int(decimals_of(param->step),
-                           max_int(decimals_of(param->low), decimals_of(param->high)));
+    int decimals = MAX_OF(decimals_of(param->step),
+                          MAX_OF(decimals_of(param->low), decimals_of(param->high)));
     double largest = fmax(fabs(param->low), fabs(param->high));
     if (decimals > DECIMALS_MAX || largest * pow(10.0, decimals) > EXACT_MAX) {
         spec_fail(
@@ -228,6 +229,62 @@ read_range(struct spec_item item, const struct space *space, struct param *param
     (void)spec_bool(spec_get(item, "fidelity"), &param->is_fidelity);
 }
 
+/* ---- priors ---- */
+
+static void read_weights(struct spec_item item, const char *name, struct param *param)
+{
+    double total = 0;
+    if (!spec_list(item, CHOICES_MAX)) {
+        return;
+    }
+    param->weights = mem_alloc_array(item.node->len, sizeof *param->weights);
+    for (size_t k = 0; k < item.node->len; k++) {
+        struct spec_item weight = spec_at(item, item.node->items[k]);
+        bool is_number = spec_f64(weight, &param->weights[k]);
+        total += param->weights[k];
+        if (is_number && !(param->weights[k] > 0 && isfinite(total))) {
+            spec_fail(weight, "the weights of '%s' must be above 0, with a finite sum",
+                      name);
+        }
+    }
+    if (item.node->len != param->items_len) {
+        spec_fail(item, "'%s' has %zu choices, but %zu weights", name, param->items_len,
+                  item.node->len);
+    }
+}
+
+/* `has_range`: the bounds and the scale are valid. */
+static void read_normal(struct spec_item item,
+                        const char *name,
+                        bool has_range,
+                        struct param *param)
+{
+    if (!spec_list(item, CHOICES_MAX)) {
+        return;
+    }
+    double *const numbers[] = { &param->center, &param->sigma };
+    for (size_t k = 0; k < item.node->len && k < ARRAY_LEN(numbers); k++) {
+        has_range =
+            spec_f64(spec_at(item, item.node->items[k]), numbers[k]) && has_range;
+    }
+    if (!has_range) {
+        return;
+    }
+    if (item.node->len != 2 || param->sigma <= 0) {
+        spec_fail(item, "'normal' of '%s' needs [center, sigma], with sigma above 0",
+                  name);
+    } else if (param->log && param->center <= 0) {
+        spec_fail(
+            item,
+            "the center of '%s' is a value, not its logarithm, and must be above 0",
+            name);
+    } else if (param->low < param->high
+               && prior_cdf(param, param->high) - prior_cdf(param, param->low)
+                      < NORMAL_MASS_MIN) {
+        spec_fail(item, "the normal distribution of '%s' lies outside its range", name);
+    }
+}
+
 /* ---- the whole ---- */
 
 /* Exactly one of float, int, choice, and only keys that go with it. */
@@ -241,7 +298,7 @@ static bool read_kind(struct spec_item item, enum param_kind *kind_out)
         }
     }
     if (given != 1) {
-        return spec_fail(item, "'%s' needs %s of 'float', 'int' and 'choice'",
+        return spec_fail(item, "'%s' needs %s of 'float', 'int', 'choice' and 'value'",
                          item.name, given == 0 ? "one" : "exactly one");
     }
     for (size_t i = 0; i < item.node->len; i++) {
@@ -295,10 +352,14 @@ void spec_read_param(struct spec_item item,
         || !read_kind(item, &param->kind)) {
         return;
     }
+    size_t faults = item.r->faults->len;
     if (param->kind == PARAM_CHOICE) {
         read_choice(item, param);
+        read_weights(spec_get(item, "weights"), item.name, param);
     } else {
         read_range(item, space, param);
+        read_normal(spec_get(item, "normal"), item.name, item.r->faults->len == faults,
+                    param);
     }
 }
 
@@ -314,10 +375,10 @@ static bool is_count(const struct yaml_node *node)
            && number == nearbyint(number);
 }
 
-bool spec_lists_counts(const struct yaml_node *list, uint32_t rules)
+static bool lists_counts(const struct yaml_node *list, bool only_short)
 {
     bool all_short = true; /* the floats are like 1e5; strings may be among them */
-    bool all_integers = rules >= 5;
+    bool all_integers = !only_short;
     for (size_t k = 0; k < list->len; k++) {
         const struct yaml_node *node = list->items[k];
         bool is_scalar = node->kind == YAML_SCALAR;
@@ -334,10 +395,14 @@ bool spec_lists_counts(const struct yaml_node *list, uint32_t rules)
     return all_short || all_integers;
 }
 
+bool spec_lists_counts(const struct yaml_node *list)
+{
+    return lists_counts(list, false);
+}
+
 static void spell_choices(struct spec_item list, struct param *param)
 {
-    bool counts = spec_lists_counts(list.node, list.r->rules);
-    param->typed_before_rules_5 = counts && !spec_lists_counts(list.node, 4);
+    bool counts = lists_counts(list.node, list.r->is_request);
     for (size_t k = 0; k < param->items_len; k++) {
         struct value *value = &param->items[k];
         struct strbuf AUTO_STRBUF canonical =

@@ -5,14 +5,13 @@
 
 #include "core/spec/spec_sections.h"
 
-#define POPULATION_RULES 11
 /* A member takes an attempt for each, and a trial has at most ATTEMPTS_MAX. */
 #define RUNGS_MAX 500
 
 static void read_mutated(struct spec_item list, struct sweep_spec *spec)
 {
     const struct space *space = spec->space;
-    AUTO_VEC VEC(const char *) names = { 0 };
+    AUTO_VEC VEC(const char *) names = {};
     for (size_t i = 0; space != NULL && i < space->len; i++) {
         vec_push(&names, space->params[i].name);
     }
@@ -59,7 +58,6 @@ void spec_read_population(struct spec_map *map,
                                      .resample = options[POPULATION_RESAMPLE] };
     population_destroy(spec->population);
     spec->population = mem_dup(&read, sizeof read);
-    spec_needs_agent(spec, POPULATION_RULES, "sweeps with the pruner 'pbt'");
     read_mutated(spec_key(map, "mutate"), spec);
     read_schedule(spec_key(map, "schedule"), spec);
     if (!spec_map_is_good(map)) {

@@ -21,7 +21,7 @@
 static bool is_plain(struct str text)
 {
     static const char inner[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-                                "0123456789_ ./()<>=!+*-";
+                                "0123456789_ ./()<>=!+*%-";
     static const char first[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
                                 "0123456789_./(";
     char copy[128];
@@ -107,6 +107,16 @@ static void put_bound(const struct space *space,
     }
 }
 
+static void
+put_numbers(const char *key, const double *numbers, size_t len, struct strbuf *out)
+{
+    strbuf_addf(out, ", %s: [", key);
+    for (size_t k = 0; k < len; k++) {
+        spec_print_number(numbers[k], out);
+        strbuf_adds(out, k + 1 < len ? ", " : "]");
+    }
+}
+
 static void put_range(const struct space *space, size_t i, struct strbuf *out)
 {
     const struct param *param = &space->params[i];
@@ -145,10 +155,18 @@ void sweep_spec_print_param(const struct space *space, size_t i, struct strbuf *
 {
     const struct param *param = &space->params[i];
     strbuf_addc(out, '{');
-    if (param->kind == PARAM_CHOICE) {
+    if (param->computed != nullptr) {
+        strbuf_adds(out, "value: ");
+        spec_print_text(expr_text(param->computed), out);
+    } else if (param->kind == PARAM_CHOICE) {
         put_choice(param, out);
     } else {
         put_range(space, i, out);
+    }
+    if (param->weights != nullptr) {
+        put_numbers("weights", param->weights, param->items_len, out);
+    } else if (param->sigma > 0) {
+        put_numbers("normal", (double[]){ param->center, param->sigma }, 2, out);
     }
     if (param->has_guess) {
         strbuf_adds(out, ", guess: ");
@@ -163,9 +181,9 @@ void sweep_spec_print_param(const struct space *space, size_t i, struct strbuf *
 
 static void put_fixed(const struct space *space, struct strbuf *out)
 {
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         strbuf_addf(out, "%s  %s: ", i == 0 ? "params:\n" : "", space->params[i].name);
-        if (space->params[i].when != NULL) {
+        if (space->params[i].when != NULL || i >= space->len) {
             sweep_spec_print_param(space, i, out);
         } else {
             put_value(space->params[i].items[0], out);
@@ -182,7 +200,7 @@ void sweep_spec_print_space(const struct sweep_spec *spec, struct strbuf *out)
         return;
     }
     strbuf_adds(out, space->len > 0 ? "space:\n" : "space: open\n");
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         strbuf_addf(out, "  %s: ", space->params[i].name);
         sweep_spec_print_param(space, i, out);
         strbuf_addc(out, '\n');
@@ -299,9 +317,8 @@ void spec_print_search(const struct sweep_spec *spec, struct strbuf *out)
                 spec->avoid_duplicates ? "avoid" : "allow");
 }
 
-void spec_print_version(const struct sweep_spec *spec, struct strbuf *out)
+void spec_print_version(const struct sweep_spec *, struct strbuf *out)
 {
-    UNUSED(spec);
     strbuf_addc(out, '1');
 }
 
@@ -312,7 +329,7 @@ void spec_print_name(const struct sweep_spec *spec, struct strbuf *out)
 
 void spec_print_spelling_rule(const struct sweep_spec *spec, struct strbuf *out)
 {
-    if (spec->space->overrides_spelling) {
-        strbuf_adds(out, spec->space->keeps_spelling ? "typed" : "canonical");
+    if (!spec->space->keeps_spelling) {
+        strbuf_adds(out, "canonical");
     }
 }

@@ -127,6 +127,25 @@ static void read_writes(struct spec_item list, struct project *project)
     }
 }
 
+static void read_shared(struct spec_item list, struct project *project)
+{
+    if (!spec_list(list, WRITES_MAX)) {
+        return;
+    }
+    project->shared = mem_alloc_array(list.node->len, sizeof *project->shared);
+    for (size_t i = 0; i < list.node->len; i++) {
+        struct spec_item item = spec_at(list, list.node->items[i]);
+        AUTO_FREE char *path = read_inner_path(item, "shared");
+        if (path == nullptr) {
+            spec_fail(item, "'project.shared' needs a path below the project's top");
+            return;
+        }
+        bool is_directory = str_ends(str_from(item.node->text), STR_LIT("/"));
+        project->shared[project->shared_len++] =
+            mem_printf("%s%s", path, is_directory ? "/" : "");
+    }
+}
+
 /* Keys that exclude or need each other. */
 static void check_together(struct spec_item item, const struct project *project)
 {
@@ -140,6 +159,10 @@ static void check_together(struct spec_item item, const struct project *project)
         spec_fail(spec_get(item, "subdir"),
                   "'project.subdir' needs 'project.git' or 'project.archive'; for a "
                   "local directory, use 'project.path'");
+    } else if (project->shared_len > 0 && elsewhere) {
+        spec_fail(spec_get(item, "shared"),
+                  "'project.shared' needs 'project.path': archives and git revisions "
+                  "have no directory to share");
     } else if (!project->package && elsewhere) {
         spec_fail(spec_get(item, "package"),
                   "'project.package: false' needs 'project.path': archives and git "
@@ -162,6 +185,7 @@ bool spec_read_project(struct spec_item item, struct project *project)
     read_place(&map, project);
     project->workdir = read_inner_path(spec_key(&map, "workdir"), "workdir");
     read_writes(spec_key(&map, "writes"), project);
+    read_shared(spec_key(&map, "shared"), project);
     replace_text(spec_key(&map, "entry"), NAME_BYTES_MAX, &project->entry);
     spec_bool(spec_key(&map, "package"), &project->package);
     spec_bool(spec_key(&map, "freeze"), &project->freeze);
@@ -187,6 +211,10 @@ void project_fini(struct project *project)
         mem_free(project->writes[i]);
     }
     mem_free(project->writes);
+    for (size_t i = 0; i < project->shared_len; i++) {
+        mem_free(project->shared[i]);
+    }
+    mem_free(project->shared);
     mem_free(project->entry);
     env_source_fini(&project->env);
     env_options_fini(&project->env_options);
@@ -227,7 +255,7 @@ bool spec_project_is_default(const struct project *project)
 {
     return strcmp(project->path, ".") == 0 && project->git == NULL
            && project->archive == NULL && project->package && project->workdir == NULL
-           && project->writes_len == 0 && !project->freeze
+           && project->writes_len == 0 && project->shared_len == 0 && !project->freeze
            && project->copying == PROJECT_COPYING_AUTO;
 }
 
@@ -237,6 +265,16 @@ static void put_key(const char *key, const char *text, struct strbuf *out)
         strbuf_addf(out, "%s%s: ", out->ptr[out->len - 1] == '{' ? "" : ", ", key);
         spec_print_text(text, out);
     }
+}
+
+static void
+put_paths(const char *key, char *const *paths, size_t len, struct strbuf *out)
+{
+    for (size_t i = 0; i < len; i++) {
+        strbuf_addf(out, ", %s%s", i == 0 ? key : "", i == 0 ? ": [" : "");
+        spec_print_text(paths[i], out);
+    }
+    strbuf_adds(out, len > 0 ? "]" : "");
 }
 
 void spec_print_project(const struct sweep_spec *spec, struct strbuf *out)
@@ -250,11 +288,8 @@ void spec_print_project(const struct sweep_spec *spec, struct strbuf *out)
     put_key("archive", project->archive, out);
     put_key("subdir", project->subdir, out);
     put_key("workdir", project->workdir, out);
-    for (size_t i = 0; i < project->writes_len; i++) {
-        strbuf_adds(out, i == 0 ? ", writes: [" : ", ");
-        spec_print_text(project->writes[i], out);
-    }
-    strbuf_adds(out, project->writes_len > 0 ? "]" : "");
+    put_paths("writes", project->writes, project->writes_len, out);
+    put_paths("shared", project->shared, project->shared_len, out);
     strbuf_adds(out, project->freeze ? ", freeze: true" : "");
     put_key("entry", spec->command_from_entry ? project->entry : NULL, out);
     strbuf_addf(out,

@@ -89,7 +89,7 @@ enum err_code spec_faults_first(const struct spec_faults *faults, struct err *er
 bool spec_fail(struct spec_item item, const char *fmt, ...)
 {
     char text[ERR_MSG_SIZE];
-    struct err fault = { 0 };
+    struct err fault = {};
     va_list args;
     va_start(args, fmt);
     int len = vsnprintf(text, sizeof text, fmt, args);
@@ -98,7 +98,7 @@ bool spec_fail(struct spec_item item, const char *fmt, ...)
     if (is_traced(item)) {
         item.r->trace->is_refused = true;
     }
-    yaml_err(&fault, item.r->source, item.node, "%s", text);
+    (void)yaml_err(&fault, item.r->source, item.node, "%s", text);
     return spec_fail_as(item.r, &fault);
 }
 
@@ -108,10 +108,10 @@ bool spec_fail(struct spec_item item, const char *fmt, ...)
 static struct str source_line(const struct spec_reader *r, const struct yaml_node *node)
 {
     struct str rest = r->text;
-    struct str line = { 0 };
+    struct str line = {};
     for (uint32_t i = 0; i < node->line; i++) {
         if (!str_split_next(&rest, '\n', &line)) {
-            return (struct str){ 0 };
+            return (struct str){};
         }
     }
     size_t at = 0;
@@ -129,7 +129,7 @@ static void
 place_in_block(struct spec_item item, size_t offset, struct yaml_node *place)
 {
     struct str rest = str_from_n(item.node->text, item.node->text_len);
-    struct str part = { 0 };
+    struct str part = {};
     uint32_t below = 0;
     while (str_split_next(&rest, '\n', &part) && offset > part.len) {
         offset -= part.len + 1;
@@ -492,7 +492,7 @@ size_t spec_word(struct spec_item item,
 
 bool spec_pattern(struct spec_item item, struct pattern **out)
 {
-    struct err problem = { 0 };
+    struct err problem = {};
     struct str text = str_from_n(item.node->text, item.node->text_len);
     return pattern_create(text, out, &problem) == ERR_OK
            || spec_fail(item, "invalid regular expression: %s", problem.msg);

@@ -28,16 +28,13 @@ struct spec_faults {
 };
 
 /* Returns the first error, or ERR_OK. */
-MUST_USE
 enum err_code spec_faults_first(const struct spec_faults *faults, struct err *err);
 
 struct spec_reader {
     const char *source; /* the file's name, for messages */
     struct str text;    /* its bytes, to find columns inside a scalar; may be empty */
     struct spec_faults *faults;
-    bool old_rules;                /* see struct space */
-    const uint32_t *sampler_rules; /* see sampler_ops.since; NULL: the newest */
-    uint32_t rules;                /* SWEEP_RULES that decide the spelling of values */
+    bool is_request; /* a program's own choices, in which 2.5e5 is a float */
     const struct input_list *inputs; /* that templates may name; may be NULL */
     struct spec_trace *trace;        /* see spec_schema.h; may be NULL */
 };

@@ -12,7 +12,7 @@
 
 static bool check_name(struct spec_item item, const struct space *space)
 {
-    AUTO_VEC VEC(const char *) names = { 0 };
+    AUTO_VEC VEC(const char *) names = {};
     const char *text = NULL;
     if (!spec_text(item, &text)) {
         return false;
@@ -48,7 +48,7 @@ static bool check_names(struct spec_item item, const struct space *space)
 
 void spec_forbid(struct spec_item item, struct space *space, const char *text)
 {
-    struct err problem = { 0 };
+    struct err problem = {};
     struct expr *expr = NULL;
     size_t at = 0;
     if (space->forbids_len == FORBID_MAX) {

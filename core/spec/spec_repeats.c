@@ -3,6 +3,7 @@
 #include "core/spec/spec_sections.h"
 
 #include "base/compiler.h"
+#include "base/minmax.h"
 #include "core/spec/spec_continue.h"
 #include "core/spec/spec_facts.h"
 #include "core/spec/spec_seeds.h"
@@ -40,7 +41,6 @@ static void read_seeds(struct spec_item list, struct sweep_spec *spec)
         spec->seeds[spec->seeds_len++] = seed;
         spec->repeats.most = spec->seeds_len;
     }
-    spec_needs_agent(spec, 8, "sweeps with 'repeats.seeds'");
 }
 
 void spec_read_repeats(struct spec_item item, struct sweep_spec *spec)
@@ -96,13 +96,12 @@ void spec_print_repeats(const struct sweep_spec *spec, struct strbuf *out)
 
 uint32_t spec_run_seed(const struct sweep_spec *spec, uint32_t number)
 {
-    const struct trial_source *source = spec_source(spec, number);
     uint32_t run = run_of_number(number).run;
     if (spec->seeds_len == 0) {
-        return source != NULL && run == 1 ? source->seed
-                                          : seed_of_run(spec->seed, number);
+        return spec_inherits_seed(spec, number) ? spec_source(spec, number)->seed
+                                                : seed_of_run(spec->seed, number);
     }
-    uint32_t at = run < spec->seeds_len ? run : spec->seeds_len;
+    uint32_t at = MIN_OF(run, spec->seeds_len);
     uint32_t seed = spec->seeds[at - 1];
     while (at < run) {
         seed = (seed + 1) & INT32_MAX;

@@ -39,7 +39,8 @@ uint32_t spec_number_for_program(const struct sweep_spec *spec, uint32_t number)
     uint64_t original = 0;
     const struct trial_source *source = spec_source_of_files(spec, number);
     if (source != NULL && source->number < RUNS_TRIALS_MAX) {
-        return run_number(source->number, of.run); /* its files may be named after it */
+        /* Its files may be named after it. */
+        return run_number(source->number, source->repeat > 0 ? source->repeat : of.run);
     }
     for (size_t i = 0; i < spec->tags_len && of.trial == 0; i++) {
         if (strcmp(spec->tags[i].key, TAG_TRIAL) == 0
@@ -101,11 +102,27 @@ static enum err_code keep_source(const struct spec_reproduce *of,
     if (points == NULL || trial >= points->len) {
         return ERR_OK;
     }
-    spec_print_flow(points->items[trial], &entry);
+    AUTO_STRBUF struct strbuf params = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_CONTINUE_SPEC struct continue_spec *continues = continue_spec_stored(of->text);
+    const struct yaml_node *point = points->items[trial];
+    const struct yaml_node *seeds = yaml_get(point, "seeds");
+    uint32_t run = run_of_number(of->number).run;
+    spec_print_flow(yaml_get(point, "params"), &params);
+    point = seeds != nullptr && run > 1 && run - 2 < seeds->len ? seeds->items[run - 2]
+                                                                : point;
+    spec_print_flow(point, &entry);
+    /* Further runs would start from one checkpoint, unlike the original's. */
+    IGNORE_ERR(continues != nullptr && continues->has_seeds
+                   && yaml_get(point, "seeds") == nullptr
+                   && spec_text_replace(text, "repeats", nullptr, nullptr),
+               "the file lacks the key");
     AUTO_FREE char *list = mem_printf("[%s]", strbuf_cstr(&entry));
     AUTO_FREE char *own_seed = mem_printf("%" PRIu32, seed);
     return spec_text_replace(text, "enqueue", NULL, err) == ERR_OK
                    && spec_text_replace(text, "continue.points", list, err) == ERR_OK
+                   && spec_text_replace(text, "continue.points.0.params",
+                                        strbuf_cstr(&params), err)
+                          == ERR_OK
                ? spec_text_replace(text, "continue.points.0.seed", own_seed, err)
                : err->code;
 }

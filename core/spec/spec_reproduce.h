@@ -23,9 +23,8 @@ struct spec_reproduce {
 
 /* The same file with only that point and its seed: no sampler, pruner or notifications,
  * and a tag that names the original. Free *text_out with mem_free. */
-enum err_code spec_reproduce_text(const struct spec_reproduce *of,
-                                  char **text_out,
-                                  struct err *err) MUST_USE;
+enum err_code
+spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err *err);
 
 /* The run number behind {trial} and WINNOW_TRIAL. A reproduction is trial 0 of its own
  * sweep, but its program must see the number of the original. */

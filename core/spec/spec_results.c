@@ -4,7 +4,10 @@
 #include "core/spec/spec_sections.h"
 
 #include "base/base.h"
+#include "base/minmax.h"
+#include "core/metric_name.h"
 #include "core/spec/results.h"
+#include "core/stored_rules.h"
 
 #include <math.h>
 #include <strings.h>
@@ -120,7 +123,11 @@ static void read_objective(struct spec_item item, size_t index, struct sweep_spe
     struct spec_map map = spec_map(item);
     read_metric_name(spec_need(&map, "metric", ": the metric to optimise"),
                      &objective->metric);
-    objective->goal = spec_read_goal(spec_key(&map, "goal"), GOAL_MIN);
+    bool known = false;
+    bool is_max = rules_infer_goals(spec->rules)
+                  && metric_is_max(str_from(objective->metric), &known) && known;
+    objective->goal =
+        spec_read_goal(spec_key(&map, "goal"), is_max ? GOAL_MAX : GOAL_MIN);
     objective->read = read_reading(spec_key(&map, "read"), READ_LAST);
     read_limit(spec_key(&map, "limit"), objective, index, spec);
     spec_map_end(&map);
@@ -223,7 +230,7 @@ static struct str take_relation(struct str *rest)
     for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
         size_t at = str_find(*rest, str_from(marks[i]));
         skip = at < end ? strlen(marks[i]) : skip;
-        end = at < end ? at : end;
+        end = MIN_OF(at, end);
     }
     struct str first = str_sub(*rest, 0, end);
     *rest = str_sub(*rest, end + skip, SIZE_MAX);

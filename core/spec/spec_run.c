@@ -2,6 +2,8 @@
 /* spec_run.c – reads and prints the keys of `budget` and `run` that have no plain type
  * in spec_keys.def. */
 #include "core/gpu_share.h"
+#include "core/metric_name.h"
+#include "core/spec/results.h"
 #include "core/spec/spec_sections.h"
 
 #include <inttypes.h>
@@ -142,6 +144,11 @@ void spec_read_gpus(struct spec_item item, struct sweep_spec *spec)
     char found[SPEC_DESCRIBE_SIZE];
     double gpus = 0;
     spec->run.names_gpus = item.node != NULL;
+    if (spec_is(item, "auto")) {
+        resources->gpus = 1;
+        resources->gpu_share = GPU_SHARE_AUTO;
+        return;
+    }
     if (item.node == NULL || yaml_as_f64(item.node, &gpus) != ERR_OK
         || !(gpus > floor(gpus))) {
         spec_u32(item, 0, GPUS_PER_AGENT_MAX, &resources->gpus);
@@ -151,8 +158,8 @@ void spec_read_gpus(struct spec_item item, struct sweep_spec *spec)
     double parts = floor(gpus * GPU_PARTS + 1e-6);
     if (parts < 1 || parts >= GPU_PARTS) {
         spec_fail(item,
-                  "'run.resources.gpus' must be an integer, or a fraction from 0.0001 "
-                  "to 0.9999, not %s",
+                  "'run.resources.gpus' must be 'auto', an integer, or a fraction from "
+                  "0.0001 to 0.9999, not %s",
                   spec_describe(item.node, found));
         return;
     }
@@ -160,9 +167,41 @@ void spec_read_gpus(struct spec_item item, struct sweep_spec *spec)
     resources->gpu_share = (uint32_t)parts;
 }
 
+static bool is_changed_by_neighbors(const char *metric)
+{
+    struct str name = str_from(text_or(metric, ""));
+    return metric_is_duration(name) || metric_is_speed(name)
+           || str_starts(name, STR_LIT(SYSTEM_METRICS));
+}
+
+void spec_finish_gpus(struct sweep_spec *spec)
+{
+    struct run_options *run = &spec->run;
+    if (run->resources.gpu_share != GPU_SHARE_AUTO) {
+        return;
+    }
+    bool is_timed = is_changed_by_neighbors(spec->stop_metric);
+    for (size_t i = 0; i < results_len(spec); i++) {
+        is_timed |= is_changed_by_neighbors(results_at(spec, i)->metric);
+    }
+    if (run->resources.nodes > 1) {
+        run->unshared_by = "trials span several nodes";
+    } else if (run->time_limit_ms > 0) {
+        run->unshared_by = "sharing would use up run.time_limit";
+    } else if (is_timed) {
+        run->unshared_by =
+            "sharing would change a result that measures time or resources";
+    }
+    run->resources.gpu_share = run->unshared_by != nullptr ? 0 : GPU_SHARE_AUTO;
+}
+
 void spec_print_gpus(const struct sweep_spec *spec, struct strbuf *out)
 {
     const struct resources *resources = &spec->run.resources;
+    if (resources->gpu_share == GPU_SHARE_AUTO || spec->run.unshared_by != nullptr) {
+        strbuf_adds(out, "auto");
+        return;
+    }
     strbuf_addf(out, "%g",
                 (double)gpu_amount(resources->gpus, resources->gpu_share) / GPU_PARTS);
 }

@@ -6,6 +6,7 @@
 #include "core/spec/expr.h"
 #include "core/spec/point.h"
 #include "core/spec/spec_option.h"
+#include "core/stored_rules.h"
 
 #include <math.h>
 
@@ -20,7 +21,7 @@ static const struct sampler_ops *find_sampler(struct spec_item item,
     }
     const struct sampler_ops *ops = sampler_find(samplers, name);
     if (ops == NULL) {
-        AUTO_VEC VEC(const char *) known = { 0 };
+        AUTO_VEC VEC(const char *) known = {};
         for (size_t i = 0; i < samplers->len; i++) {
             vec_push(&known, samplers->ops[i]->name);
         }
@@ -31,7 +32,7 @@ static const struct sampler_ops *find_sampler(struct spec_item item,
 
 static void check_sampler(struct spec_item item, const struct sweep_spec *spec)
 {
-    struct err problem = { 0 };
+    struct err problem = {};
     const struct sampler_ops *ops = spec->sampler;
     if (ops->count != NULL && spec->space->len == 0) {
         spec_fail(item,
@@ -90,14 +91,14 @@ static bool has_options_of(struct spec_item search, const struct sampler_ops *op
     return false;
 }
 
-/* The default sampler is `auto` if it is registered. Sweeps from before `auto`, and
- * files that set TPE's options, get `tpe`. */
+/* The default sampler is `auto` if it is registered. Files that set
+ * TPE's options, get `tpe`. */
 static const struct sampler_ops *preset_sampler(struct spec_item search,
                                                 const struct sampler_registry *samplers)
 {
     const struct sampler_ops *chooses = sampler_find(samplers, "auto");
     const struct sampler_ops *tpe = sampler_find(samplers, "tpe");
-    if (tpe != NULL && (search.r->old_rules || has_options_of(search, tpe))) {
+    if (tpe != NULL && has_options_of(search, tpe)) {
         return tpe;
     }
     return chooses != NULL ? chooses : sampler_find(samplers, "random");
@@ -120,9 +121,6 @@ void spec_read_search(struct spec_item item,
     }
     if (ops == NULL || spec->space == NULL) {
         return;
-    }
-    while (item.r->sampler_rules != NULL && *item.r->sampler_rules < ops->since) {
-        ops = ops->previous;
     }
     preset_search(spec, ops);
     spec->seed = spec_default_seed(spec->name != NULL ? spec->name : "");
@@ -150,8 +148,8 @@ void spec_read_search(struct spec_item item,
 static void
 read_coordinate(struct spec_item item, const struct space *space, size_t i, double *x)
 {
-    struct value value = { 0 };
-    struct err problem = { 0 };
+    struct value value = {};
+    struct err problem = {};
     struct strbuf AUTO_STRBUF list = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
     if (spec_choice(item, &list, &value)
         && space_encode(space, i, value, &x[i], &problem) != ERR_OK) {
@@ -188,10 +186,12 @@ check_point(struct spec_item item, const struct space *space, const double *x)
 
 void spec_read_point(struct spec_item item, const struct space *space, double *x)
 {
-    AUTO_VEC VEC(const char *) names = { 0 };
+    AUTO_VEC VEC(const char *) names = {};
     size_t faults = item.r->faults->len;
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         vec_push(&names, space->params[i].name);
+    }
+    for (size_t i = 0; i < space->len; i++) {
         x[i] = (double)NAN;
     }
     if (space->len == 0 && item.node->kind == YAML_MAP && item.node->len > 0) {
@@ -204,8 +204,10 @@ void spec_read_point(struct spec_item item, const struct space *space, double *x
         return;
     }
     for (size_t k = 0; k < item.node->len; k++) {
-        size_t i = (size_t)space_find(space, item.node->keys[k]->text);
-        read_coordinate(spec_get(item, space->params[i].name), space, i, x);
+        size_t i = (size_t)space_find_all(space, item.node->keys[k]->text);
+        if (i < space->len) { /* the others are computed again */
+            read_coordinate(spec_get(item, space->params[i].name), space, i, x);
+        }
     }
     if (item.r->faults->len == faults) {
         check_point(item, space, x);
@@ -217,6 +219,11 @@ void spec_read_enqueue(struct spec_item item, struct sweep_spec *spec)
     const struct space *space = spec->space;
     if (space == NULL || !spec_list(item, ENQUEUE_MAX)) {
         return;
+    }
+    struct space unchecked = *space;
+    if (!rules_forbid_exactly(spec->rules)) { /* its points were checked then */
+        unchecked.forbids_len = 0;
+        space = &unchecked;
     }
     spec->enqueued_len = item.node->len;
     spec->enqueued = mem_alloc_array(item.node->len * space->len, sizeof(double));

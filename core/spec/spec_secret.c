@@ -6,6 +6,7 @@
 #include "core/spec/spec_secret.h"
 
 #include "base/json.h"
+#include "base/minmax.h"
 #include "base/url_secret.h"
 #include "base/yaml.h"
 #include "core/spec/spec_set.h"
@@ -72,7 +73,7 @@ static size_t comment_of(struct str line)
     while (at < line.len && at > 0 && strchr(" \t", line.ptr[at - 1]) == NULL) {
         at += 1 + str_chr(str_sub(line, at + 1, line.len), '#');
     }
-    return at < line.len ? at : line.len;
+    return MIN_OF(at, line.len);
 }
 
 /* Takes the text and gives it back with its comments changed, if it says the same. */

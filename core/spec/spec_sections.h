@@ -127,9 +127,6 @@ void spec_read_keep_files(struct spec_item item, struct sweep_spec *spec);
 /* Appends its lines, if there are any. */
 void spec_print_artifacts(const struct sweep_spec *spec, struct strbuf *out);
 
-/* The same as one value, with the rules that `model` implies. */
-void spec_print_kept(const struct sweep_spec *spec, struct strbuf *out);
-
 /* spec_model.c: `model`, after name, objectives and artifacts. */
 void spec_read_model(struct spec_item item, struct sweep_spec *spec);
 /* Appends its line, if there is one. */
@@ -173,5 +170,8 @@ bool spec_reproduces_trial(const struct sweep_spec *spec);
 void spec_read_fidelity(struct spec_item item, struct sweep_spec *spec);
 /* Of a file that was taken before, without the rest of its space. */
 void spec_read_fidelity_alone(struct spec_item item, struct sweep_spec *spec);
+
+/* `gpus: auto` means whole GPUs where sharing could change a result. */
+void spec_finish_gpus(struct sweep_spec *spec);
 
 #endif

@@ -194,9 +194,10 @@ static void change_fini(struct change *change)
  * A map is always the definition of a parameter, so every name can be written. */
 static char *param_key_dot(const struct change *change, char *name)
 {
-    static const char *const keys[] = { "float", "int",     "choice",  "scale",
-                                        "step",  "grid",    "ordered", "when",
-                                        "guess", "fidelity" };
+    static const char *const keys[] = { "float",  "int",      "choice",  "scale",
+                                        "step",   "grid",     "ordered", "when",
+                                        "guess",  "fidelity", "value",   "normal",
+                                        "weights" };
     char *dot = strrchr(name, '.');
     if (dot == NULL || !text_is_one_of(dot + 1, keys, ARRAY_LEN(keys))
         || (change->value != NULL && change->value->kind == YAML_MAP)) {

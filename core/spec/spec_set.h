@@ -18,7 +18,6 @@
  * name, dots included, except for a key of an existing parameter (space.C.scale). A
  * single value fixes an existing parameter.
  * ERR_INVALID with the key in the message. */
-MUST_USE
 enum err_code spec_text_set(const char *text,
                             const char *source,
                             const char *key,
@@ -27,10 +26,8 @@ enum err_code spec_text_set(const char *text,
                             struct err *err);
 
 /* The same in place: *text is owned, and another one afterwards. */
-enum err_code spec_text_replace(char **text,
-                                const char *key,
-                                const char *value,
-                                struct err *err) MUST_USE;
+enum err_code
+spec_text_replace(char **text, const char *key, const char *value, struct err *err);
 
 struct yaml_node;
 /* Appends the node as YAML on one line. */

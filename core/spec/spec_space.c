@@ -10,6 +10,8 @@
 #include "core/spec/linear.h"
 #include "core/spec/spec_sections.h"
 
+#include <math.h>
+
 static const char *const reserved[] = { "and", "or", "not", "in", "true", "false" };
 
 static const struct yaml_node no_params = { .kind = YAML_MAP };
@@ -67,10 +69,10 @@ static void check_env_name(struct spec_item key, struct map_str *seen)
 
 static void read_params(struct spec_item item, bool in_env, struct space *space)
 {
-    struct map_str seen = { 0 };
+    struct map_str seen = {};
     uint32_t *AUTO_FREE order = mem_alloc_array(item.node->len, sizeof *order);
     space->len = item.node->len;
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < space_len_all(space); i++) {
         const struct yaml_node *key = item.node->keys[i];
         if (check_name(spec_at(item, key)) && in_env) {
             check_env_name(spec_at(item, key), &seen);
@@ -87,18 +89,11 @@ static void read_params(struct spec_item item, bool in_env, struct space *space)
     }
 }
 
-bool spec_keeps_spelling(struct spec_item key)
-{
-    static const char *const words[] = { "canonical", "typed" };
-    return spec_word(key, words, ARRAY_LEN(words), key.r->rules >= 4 ? 1 : 0) == 1;
-}
-
 static void
 read_spellings(struct spec_item item, struct spec_item key, struct space *space)
 {
-    space->keeps_spelling = spec_keeps_spelling(key);
-    space->overrides_spelling =
-        space->keeps_spelling != spec_keeps_spelling(spec_at(key, NULL));
+    static const char *const words[] = { "canonical", "typed" };
+    space->keeps_spelling = spec_word(key, words, ARRAY_LEN(words), 1) == 1;
     for (size_t i = 0; i < item.node->len && space->keeps_spelling; i++) {
         spec_read_spelling(
             spec_item(item.r, item.node->items[i], space->params[i].name), space, i);
@@ -111,8 +106,8 @@ static void read_guesses(struct spec_item item, struct space *space)
         struct param *param = &space->params[i];
         struct spec_item guess = spec_get(spec_at(item, item.node->items[i]), "guess");
         struct strbuf AUTO_STRBUF list = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
-        struct value value = { 0 };
-        struct err problem = { 0 };
+        struct value value = {};
+        struct err problem = {};
         if (!spec_choice(guess, &list, &value)) {
             continue;
         }
@@ -126,10 +121,14 @@ static void read_guesses(struct spec_item item, struct space *space)
 
 /* ---- expressions ---- */
 
-static struct expr *read_expr(struct spec_item item, const struct space *space)
+/* With `may_wait`, naming a computed parameter that is not read yet is no fault. */
+static struct expr *read_with(typeof(expr_parse) *parse,
+                              struct spec_item item,
+                              const struct space *space,
+                              bool may_wait)
 {
     char found[SPEC_DESCRIBE_SIZE];
-    struct err problem = { 0 };
+    struct err problem = {};
     struct expr *expr = NULL;
     size_t at = 0;
     if (item.node->kind != YAML_SCALAR || !spec_has_value(item)) {
@@ -138,10 +137,66 @@ static struct expr *read_expr(struct spec_item item, const struct space *space)
         return NULL;
     }
     struct str text = str_from_n(item.node->text, item.node->text_len);
-    if (expr_parse(text, space, &expr, &at, &problem) != ERR_OK) {
+    enum err_code code = parse(text, space, &expr, &at, &problem);
+    if (code != ERR_OK && !(may_wait && code == ERR_STATE)) {
         spec_fail_at(item, at, problem.msg);
     }
     return expr;
+}
+
+static struct expr *read_expr(struct spec_item item, const struct space *space)
+{
+    return read_with(expr_parse, item, space, false);
+}
+
+static bool
+read_computed(struct spec_item item, struct space *space, size_t i, bool may_wait)
+{
+    static const char *const keys[] = { "value", "when" };
+    struct param *param = &space->params[i];
+    if (space->open) {
+        return spec_fail(item,
+                         "an open space cannot have the computed parameter '%s'; "
+                         "compute it in the program",
+                         param->name);
+    }
+    if (!spec_known_keys(item, keys, ARRAY_LEN(keys))) {
+        return false;
+    }
+    struct spec_item when = spec_get(item, "when");
+    if (when.node != nullptr && param->when == nullptr) {
+        param->when = read_with(expr_parse, when, space, may_wait);
+    }
+    if (when.node == nullptr || param->when != nullptr) {
+        param->computed =
+            read_with(expr_parse_number, spec_get(item, "value"), space, may_wait);
+    }
+    if (param->computed == nullptr) {
+        return false;
+    }
+    param->kind = expr_is_integer(param->computed) ? PARAM_INT : PARAM_FLOAT;
+    param->decimal_point = true;
+    param->low = -HUGE_VAL;
+    param->high = HUGE_VAL;
+    return true;
+}
+
+/* They may name each other in any order. A round without progress has met a cycle. */
+static void read_all_computed(struct spec_item item, struct space *space)
+{
+    size_t faults = item.r->faults->len;
+    size_t left = space->computed_len;
+    for (bool may_wait = true; left > 0 && item.r->faults->len == faults;) {
+        size_t before = left;
+        for (size_t i = space->len; i < space_len_all(space); i++) {
+            const struct param *param = &space->params[i];
+            left -=
+                param->computed == nullptr
+                && read_computed(spec_item(item.r, item.node->items[i], param->name),
+                                 space, i, may_wait);
+        }
+        may_wait = left < before;
+    }
 }
 
 static void read_conditions(struct spec_item item, struct space *space)
@@ -272,9 +327,11 @@ static bool read_open(struct spec_item *item, struct spec_item key)
     return true;
 }
 
-/* The nodes of `space`, followed by a list of one choice for each of `params`. */
+/* The nodes of `space`, followed by a list of one choice for each of `params`. Computed
+ * parameters are moved to the end, past `map.len`. */
 struct merged_space {
     struct yaml_node map;
+    size_t computed_len;
     struct yaml_node *lists;
 };
 
@@ -313,6 +370,32 @@ static void merge_fixed(const struct yaml_node *space,
     }
 }
 
+static void set_computed_apart(struct spec_item *space, struct merged_space *merged)
+{
+    struct yaml_node *map = &merged->map;
+    if (space->node == nullptr || space->node->kind != YAML_MAP
+        || space->node->len > PARAMS_MAX) {
+        return;
+    }
+    if (space->node != map) {
+        merge_fixed(space->node, &no_params, merged);
+        space->node = map;
+    }
+    for (size_t i = map->len; i-- > 0;) {
+        if (yaml_get(map->items[i], "value") == nullptr) {
+            continue;
+        }
+        struct yaml_node *key = map->keys[i];
+        struct yaml_node *definition = map->items[i];
+        map->len--;
+        memmove(map->keys + i, map->keys + i + 1, (map->len - i) * sizeof(void *));
+        memmove(map->items + i, map->items + i + 1, (map->len - i) * sizeof(void *));
+        map->keys[map->len] = key;
+        map->items[map->len] = definition;
+        merged->computed_len++;
+    }
+}
+
 static void
 add_fixed(struct spec_item *space, struct spec_item fixed, struct merged_space *merged)
 {
@@ -331,7 +414,8 @@ add_fixed(struct spec_item *space, struct spec_item fixed, struct merged_space *
     for (size_t i = 0; i < fixed.node->len; i++) {
         const struct yaml_node *value = fixed.node->items[i];
         const struct yaml_node *choices = yaml_get(value, "choice");
-        if (value->kind == YAML_MAP && (choices == NULL || choices->len != 1)) {
+        if (value->kind == YAML_MAP && yaml_get(value, "value") == nullptr
+            && (choices == NULL || choices->len != 1)) {
             spec_fail(
                 spec_at(fixed, value),
                 "'params.%s' must be one value; a range or choices belong in 'space'",
@@ -354,12 +438,14 @@ struct space *spec_read_space(struct spec_item item, struct spec_map *file)
     bool open = read_open(&item, spec_get(file->item, "open"));
     item.node = once ? &no_params : item.node;
     add_fixed(&item, spec_get(file->item, "params"), &merged);
+    set_computed_apart(&item, &merged);
     if (!check_node(item, open || once)) {
         return NULL;
     }
     struct space *space = mem_alloc(sizeof *space);
-    space->params = mem_alloc_array(item.node->len, sizeof *space->params);
-    space->old_rules = item.r->old_rules;
+    space->params =
+        mem_alloc_array(item.node->len + merged.computed_len, sizeof *space->params);
+    space->computed_len = merged.computed_len;
     space->open = open;
     /* Programs that ask for their parameters may use both `C` and `c`. */
     bool starts_programs = spec_get(file->item, "command").node != NULL
@@ -368,6 +454,7 @@ struct space *spec_read_space(struct spec_item item, struct spec_map *file)
     if (faults->len == before) { /* expressions need parameters that are good */
         read_spellings(item, spec_get(file->item, "spelling"), space);
         read_guesses(item, space);
+        read_all_computed(item, space);
         read_conditions(item, space);
         order_params(item, space);
         spec_relate_bounds(item, space);

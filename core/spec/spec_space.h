@@ -25,7 +25,7 @@ void spec_read_spelling(struct spec_item item, struct space *space, size_t i);
 
 /* True for a list of choices like [5000, 1e4, 2.5e5]: integers, some with an exponent.
  * They are passed as digits, because options such as --steps accept nothing else. */
-bool spec_lists_counts(const struct yaml_node *list, uint32_t rules);
+bool spec_lists_counts(const struct yaml_node *list);
 
 /* ---- spec_space.c: reading `space` of a sweep file and what excludes points of it. */
 
@@ -33,9 +33,5 @@ bool spec_lists_counts(const struct yaml_node *list, uint32_t rules);
  * space, with names, bounds, conditions and their order checked. Freed with
  * space_destroy; NULL when something is wrong with it or it is not given. */
 struct space *spec_read_space(struct spec_item item, struct spec_map *file);
-
-/* Whether values are passed as typed. `key` is the file's `spelling`; if that is
- * absent, the rules of its reader decide. */
-bool spec_keeps_spelling(struct spec_item key);
 
 #endif

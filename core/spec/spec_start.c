@@ -57,7 +57,7 @@ void spec_read_guess(struct spec_item item, struct sweep_spec *spec)
                    : param->is_fidelity ? space_snap(space, i, param->high)
                                         : (double)NAN;
         if (param->has_guess && first.node == NULL) {
-            first = spec_get(spec_at(item, item.node->items[i]), "guess");
+            first = spec_get(spec_at(item, yaml_get(item.node, param->name)), "guess");
         }
     }
     if (first.node == NULL) {

@@ -11,9 +11,12 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/vec.h"
+#include "core/metric_name.h"
 #include "core/promote.h"
 #include "core/spec/population.h"
+#include "core/spec/results.h"
 #include "core/spec/spec_option.h"
+#include "core/stored_rules.h"
 
 struct stop_reader {
     const struct pruner_registry *pruners;
@@ -31,7 +34,7 @@ static const struct pruner_ops *find_pruner(const struct pruner_registry *pruner
     }
     const struct pruner_ops *ops = pruner_find(pruners, name);
     if (ops == NULL) {
-        AUTO_VEC VEC(const char *) known = { 0 };
+        AUTO_VEC VEC(const char *) known = {};
         vec_push(&known, pruner_none.name);
         for (size_t i = 0; pruners != NULL && i < pruners->len; i++) {
             vec_push(&known, pruners->ops[i]->name);
@@ -44,7 +47,7 @@ static const struct pruner_ops *find_pruner(const struct pruner_registry *pruner
 static void read_options(struct spec_map *map, struct stop_rule *rule)
 {
     const struct pruner_ops *ops = rule->ops;
-    struct err problem = { 0 };
+    struct err problem = {};
     rule->options = mem_alloc_array(ops->options_len, sizeof *rule->options);
     option_presets(ops->options, ops->options_len, rule->options);
     spec_read_options(
@@ -53,6 +56,42 @@ static void read_options(struct spec_map *map, struct stop_rule *rule)
     if (spec_map_is_good(map) && ops->check != NULL
         && ops->check(rule->options, &problem) != ERR_OK) {
         spec_fail(map->item, "%s", problem.msg);
+    }
+}
+
+static bool counts_steps(const struct param *param)
+{
+    bool are_integers = param->kind == PARAM_CHOICE;
+    for (size_t i = 0; i < param->items_len; i++) {
+        are_integers &= param->items[i].kind == VALUE_INT;
+    }
+    return param->kind == PARAM_INT || are_integers;
+}
+
+static void
+read_length(struct spec_map *map, const struct sweep_spec *spec, struct stop_rule *rule)
+{
+    struct spec_item item = spec_need(
+        map, "max", ": the steps of a full trial, or the parameter that sets them");
+    uint32_t steps = 0;
+    const char *name = nullptr;
+    rule->options = mem_dup(&rule->ops->options[0].preset, sizeof *rule->options);
+    if (item.node == nullptr || item.node->kind != YAML_SCALAR
+        || yaml_scalar_kind(item.node) != YAML_STR) {
+        rule->options[0] = spec_u32(item, 1, UINT32_MAX, &steps) ? steps : 0;
+    } else if (spec_text(item, &name) && spec->space != nullptr) {
+        int32_t at = space_find_all(spec->space, name);
+        if (at >= 0 && counts_steps(&spec->space->params[at])) {
+            rule->length = spec->space->params[at].name;
+        } else {
+            spec_fail(
+                item,
+                "'stop.max' must be a number of steps, or name an integer parameter");
+        }
+    }
+    if (results_len(spec) > 1) {
+        spec_fail(map->item, "pruner '%s' needs one objective and no constraints",
+                  rule->ops->name);
     }
 }
 
@@ -108,13 +147,33 @@ static void read_rule(struct stop_reader *s, struct spec_item item)
         spec_key(&map, "goal");
         spec_key(&map, "advisory");
     }
-    read_options(&map, &rule);
+    if (rule.ops->has_length) {
+        read_length(&map, s->spec, &rule);
+    } else {
+        read_options(&map, &rule);
+    }
     if (rule.ops->trains_population) {
         spec_read_population(&map, rule.options, s->spec);
     }
     list_children(s, &map, &rule);
     spec_map_end(&map);
     vec_push(&s->rules, rule); /* also a half-read one: freed with the others */
+}
+
+/* Beside an objective with a similar name, the objective's goal is better evidence than
+ * the name: some people minimize a "score". */
+static enum goal default_goal(const struct sweep_spec *spec)
+{
+    bool known = false;
+    bool objective_known = false;
+    bool is_max = metric_is_max(str_from(spec->stop_metric), &known);
+    bool is_similar =
+        metric_is_max(str_from(spec->objective.metric), &objective_known) == is_max
+        && objective_known;
+    if (!known || is_similar || !rules_infer_goals(spec->rules)) {
+        return spec->objective.goal;
+    }
+    return is_max ? GOAL_MAX : GOAL_MIN;
 }
 
 /* The metric that the rule looks at. */
@@ -127,7 +186,7 @@ static void read_metric(struct spec_item item, struct sweep_spec *spec)
     spec->stop_metric = mem_strdup(name);
     struct spec_item goal = spec_get(item, "goal");
     goal.in = "stop";
-    spec->stop_goal = spec_read_goal(goal, spec->objective.goal);
+    spec->stop_goal = spec_read_goal(goal, default_goal(spec));
 }
 
 void spec_read_stop(struct spec_item item,
@@ -198,6 +257,10 @@ static void open_brace(const struct stop_rule *rule, struct strbuf *out)
                                    .len = rule->ops->options_len };
     strbuf_addf(out, "{pruner: %s", rule->ops->name);
     spec_print_options(options, rule->options, out);
+    if (rule->length != nullptr) {
+        strbuf_adds(out, ", max: ");
+        spec_print_text(rule->length, out);
+    }
 }
 
 static void put_rules(const struct stop_rules *stop, struct strbuf *out)
@@ -244,7 +307,8 @@ void spec_print_stop(const struct sweep_spec *spec, struct strbuf *out)
 bool sweep_spec_splits_epochs(const struct sweep_spec *spec)
 {
     const struct stop_rule *rule = sweep_spec_stops(spec) ? spec->stop.rules : NULL;
-    if (spec->rules < 4 || rule == NULL || strcmp(rule->ops->name, "auto") != 0) {
+    if (!rules_split_epochs(spec->rules) || rule == NULL
+        || strcmp(rule->ops->name, "auto") != 0) {
         return false;
     }
     for (size_t i = 0; i < rule->ops->options_len; i++) {

@@ -7,7 +7,6 @@
 #include "base/ascii.h"
 #include "core/record.h"
 
-#include "core/metric_name.h"
 #include "core/spec/spec_space.h"
 
 enum {
@@ -173,12 +172,6 @@ static void look_at_command(struct spec_item slip, struct spec_item hint)
                       .text = text,
                       .at_start = true,
                       .has_shell = str_find(text, STR_LIT(" -c ")) < text.len };
-    size_t name_len = strspn(slip.node->text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
-    if (name_len > 0 && char_at(&s, name_len) == '=') {
-        add_warning(hint, 0, rest_of(&s, false),
-                    "is taken for the program, since no shell sets variables; put "
-                    "'env' in front");
-    }
     for (; s.at < text.len; s.at++) {
         look_at(&s);
     }
@@ -269,7 +262,7 @@ static void look_at_list_choice(struct spec_item list, bool python)
     for (size_t k = 0; k < list.node->len; k++) {
         struct spec_item item = spec_at(list, list.node->items[k]);
         struct strbuf AUTO_STRBUF json = STRBUF_INIT(NUM_TEXT_SIZE);
-        struct value value = { 0 };
+        struct value value = {};
         if (!read_plain(item, &value) || value.kind == VALUE_STR) {
             continue;
         }
@@ -290,7 +283,7 @@ static void look_at_choice(struct spec_item slips, struct spec_item hints, size_
 {
     const struct yaml_node *node = slips.node->items[k];
     struct strbuf AUTO_STRBUF number = STRBUF_INIT(NUM_TEXT_SIZE);
-    struct value value = { 0 };
+    struct value value = {};
     if (!read_plain(spec_at(slips, node), &value)) {
         return;
     }
@@ -307,21 +300,6 @@ static void look_at_choice(struct spec_item slips, struct spec_item hints, size_
     }
 }
 
-/* One hint for the first number of the list that has an exponent. */
-static void look_at_counts(struct spec_item list)
-{
-    for (size_t k = 0; k < list.node->len; k++) {
-        struct spec_item item = spec_at(list, list.node->items[k]);
-        struct value value = { 0 };
-        if (read_plain(item, &value) && value.kind == VALUE_FLOAT) {
-            spec_fail(item,
-                      "'%s' is passed as the integer %.0f; write %.1f to pass a float",
-                      item.node->text, value.as.real, value.as.real);
-            return;
-        }
-    }
-}
-
 /* The list of a parameter's choices; NULL: it is a range. */
 static const struct yaml_node *choices_of(const struct yaml_node *param)
 {
@@ -334,40 +312,10 @@ static bool uses_wandb(struct spec_item root)
     return spec_has_value(wandb) && !spec_is(wandb, "false");
 }
 
-/* One hint for the first capitalised boolean among all choices, unless the file says
- * how to pass it. */
-static void look_at_bools(struct spec_item root)
-{
-    struct spec_item space = spec_get(root, "space");
-    if (uses_wandb(root) || spec_get(root, "spelling").node != NULL) {
-        return;
-    }
-    for (size_t i = 0; space.node != NULL && i < space.node->len; i++) {
-        const struct yaml_node *list = choices_of(space.node->items[i]);
-        for (size_t k = 0; list != NULL && k < list->len; k++) {
-            struct spec_item item = spec_at(space, list->items[k]);
-            struct value value = { 0 };
-            if (read_plain(item, &value) && value.kind == VALUE_BOOL
-                && strchr("TF", item.node->text[0]) != NULL) {
-                spec_fail(item,
-                          "new sweeps pass booleans as typed: '%s', not '%s'. Add "
-                          "'spelling: canonical' to pass them in lower case, or "
-                          "'spelling: typed' to keep them",
-                          item.node->text, value.as.boolean ? "true" : "false");
-                return;
-            }
-        }
-    }
-}
-
-static void
-look_at_space(struct spec_item slip, struct spec_item hint, bool python, bool typed)
+static void look_at_space(struct spec_item slip, struct spec_item hint, bool python)
 {
     for (size_t i = 0; slip.node != NULL && i < slip.node->len; i++) {
         const struct yaml_node *list = choices_of(slip.node->items[i]);
-        if (typed && list != NULL && spec_lists_counts(list, hint.r->rules)) {
-            look_at_counts(spec_at(hint, list));
-        }
         for (size_t k = 0; list != NULL && k < list->len; k++) {
             if (list->items[k]->kind == YAML_SEQ) {
                 look_at_list_choice(spec_at(hint, list->items[k]), python);
@@ -375,19 +323,6 @@ look_at_space(struct spec_item slip, struct spec_item hint, bool python, bool ty
                 look_at_choice(spec_at(slip, list), spec_at(hint, list), k);
             }
         }
-    }
-}
-
-static void look_at_goal(struct spec_item objective)
-{
-    const struct yaml_node *metric = spec_get(objective, "metric").node;
-    bool known = false;
-    if (metric != NULL && !spec_has_value(spec_get(objective, "goal"))
-        && metric_is_max(str_from(metric->text), &known) && known) {
-        spec_fail(objective,
-                  "'%.*s' is minimised, because the objective has no goal; add 'goal: "
-                  "max' if higher is better, or else 'goal: min'",
-                  QUOTE_BYTES_MAX, metric->text);
     }
 }
 
@@ -400,8 +335,7 @@ void spec_find_warnings(const char *text,
     *out = (struct spec_warnings){ .slips = { .len = 0 } };
     struct spec_reader slips = { .source = source,
                                  .text = str_from_n(text, len),
-                                 .faults = &out->slips,
-                                 .rules = SWEEP_RULES };
+                                 .faults = &out->slips };
     struct spec_reader hints = slips;
     hints.faults = &out->hints;
     if (yaml_parse(text, len, source, &root, NULL) != ERR_OK) {
@@ -411,23 +345,5 @@ void spec_find_warnings(const char *text,
     struct spec_item hint = spec_item(&hints, root, NULL);
     look_at_command(spec_get(slip, "command"), spec_get(hint, "command"));
     look_at_words(spec_get(hint, "command"), spec_get(hint, "space").node);
-    look_at_space(spec_get(slip, "space"), spec_get(hint, "space"), uses_wandb(hint),
-                  spec_keeps_spelling(spec_get(hint, "spelling")));
-    look_at_bools(hint);
-    look_at_goal(spec_get(hint, "objective"));
-    struct spec_item several = spec_get(hint, "objectives");
-    for (size_t i = 0; several.node != NULL && i < several.node->len; i++) {
-        look_at_goal(spec_at(several, several.node->items[i]));
-    }
-}
-
-bool spec_lacks_spelling_key(const char *text, size_t len)
-{
-    struct yaml_node *AUTO_YAML root = NULL;
-    struct spec_faults hints = { .len = 0 };
-    const struct spec_reader reader = { .source = "", .faults = &hints };
-    if (yaml_parse(text, len, "", &root, NULL) == ERR_OK) {
-        look_at_bools(spec_item(&reader, root, NULL));
-    }
-    return hints.len > 0;
+    look_at_space(spec_get(slip, "space"), spec_get(hint, "space"), uses_wandb(hint));
 }

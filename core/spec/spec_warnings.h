@@ -18,7 +18,4 @@ void spec_find_warnings(const char *text,
                         const char *source,
                         struct spec_warnings *out);
 
-/* Whether one of the hints would ask for the key `spelling`. */
-bool spec_lacks_spelling_key(const char *text, size_t len);
-
 #endif

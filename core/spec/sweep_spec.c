@@ -6,6 +6,7 @@
 #include "base/ascii.h"
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/yaml.h"
 #include "core/metric_name.h"
@@ -26,9 +27,8 @@
 
 /* ---- version and name ---- */
 
-void spec_read_version(const struct spec_context *in, struct sweep_spec *spec)
+void spec_read_version(const struct spec_context *in, struct sweep_spec *)
 {
-    UNUSED(spec);
     struct spec_item item =
         spec_need(in->map, "sweep", ", such as 'sweep: 1' (the format version)");
     int64_t version = 0;
@@ -105,7 +105,7 @@ static void read_entry_command(struct spec_item item,
 static bool read_mlproject_env(const struct spec_reader *r, struct sweep_spec *spec)
 {
     struct yaml_node *AUTO_YAML root = NULL;
-    struct err problem = { 0 };
+    struct err problem = {};
     if (yaml_parse_aliases(r->text.ptr, r->text.len, r->source, &root, &problem)
         != ERR_OK) {
         return spec_fail_as(r, &problem);
@@ -190,45 +190,17 @@ static void check_bound(struct spec_item root,
     }
 }
 
-void spec_needs_agent(struct sweep_spec *spec, uint32_t rules, const char *sweeps)
+/* A stored sweep must stay readable, although its trials cannot resume. */
+static void check_resume(struct spec_item root,
+                         const struct sweep_spec_input *input,
+                         const struct sweep_spec *spec)
 {
-    if (rules > spec->agent_need.rules) {
-        spec->agent_need = (struct agent_need){ .rules = rules, .sweeps = sweeps };
-    }
-}
-
-static void note_agent_needs(struct sweep_spec *spec)
-{
-    for (size_t i = 0; i < results_len(spec); i++) {
-        if (results_at(spec, i)->read > READ_MEAN) {
-            spec_needs_agent(spec, 5, "sweeps that read a mean of reports");
-        }
-        struct str metric = str_from(results_at(spec, i)->metric);
-        if (spec->rules >= 10 && i < objectives_len(spec) && metric_is_duration(metric)
-            && !str_starts(metric, STR_LIT("system/"))) {
-            spec_needs_agent(spec, 10, "sweeps that compare printed durations");
-        }
-    }
-    if (spec->project.keeps_files) {
-        spec_needs_agent(spec, 5, "sweeps with keep_files");
-    }
-    if (spec->project.workdir != NULL || spec->project.writes_len > 0) {
-        spec_needs_agent(spec, 8, "sweeps with 'project.workdir' or 'project.writes'");
-    }
-    if (spec->project.freeze) {
-        spec_needs_agent(spec, 9, "sweeps with 'project.freeze'");
-    }
-    if (spec->secrets != NULL) {
-        spec_needs_agent(spec, 4, "sweeps with secrets");
-    }
-    if (spec->space != NULL && spec->space->overrides_spelling) {
-        spec_needs_agent(spec, 5, "sweeps with the key 'spelling'");
-    }
-    if (spec->run.resources.gpu_share > 0) {
-        spec_needs_agent(spec, 5, "sweeps with a fraction of a GPU");
-    }
-    if (sweep_spec_env(spec)->kind == ENV_APPTAINER) {
-        spec_needs_agent(spec, 5, "sweeps with 'apptainer_env'");
+    struct err err = {};
+    if (!input->command_optional && spec->command != nullptr
+        && spec->run.resume != nullptr
+        && command_check_forward(spec->command, &err) != ERR_OK) {
+        spec_fail(spec_get(spec_get(root, "run"), "resume"),
+                  "'run.resume' cannot be passed on, because %s", err.msg);
     }
 }
 
@@ -237,7 +209,7 @@ static void note_agent_needs(struct sweep_spec *spec)
  * With `keep`, that is only one of its outputs. */
 static bool saves_in_project(const struct sweep_spec *spec)
 {
-    return spec->rules >= 11 && spec->run.checkpoint != CHECKPOINT_NONE
+    return rules_save_in_copies(spec->rules) && spec->run.checkpoint != CHECKPOINT_NONE
            && (spec->run.keeps_checkpoint_dir
                || !spec_uses(spec, PLACEHOLDER_CHECKPOINT_DIR));
 }
@@ -264,13 +236,13 @@ static void read_all(struct spec_item root,
     spec_read_keys(&file, "", input, spec);
     spec_read_guess(spec_get(root, "space"), spec);
     spec_read_fidelity(spec_get(root, "space"), spec);
-    note_agent_needs(spec);
-    spec->project.keeps_files |=
-        saves_in_project(spec); /* older agents may still run */
+    spec->project.keeps_files |= saves_in_project(spec);
     if (spec_map_end(&file)) {
         spec_finish_once(root, spec);
+        spec_finish_gpus(spec);
         spec_check_population(root, spec);
         check_bound(root, input, spec);
+        check_resume(root, input, spec);
     }
     if (spec->run.parallel_auto && spec->sampler != NULL && spec->population == NULL) {
         spec->run.parallel =
@@ -299,18 +271,14 @@ static enum err_code parse(const struct sweep_spec_input *input,
         return code;
     }
     struct spec_faults faults = { .len = 0 };
-    uint32_t rules = input->rules != NULL ? *input->rules : SWEEP_RULES;
     struct sweep_spec *spec = mem_alloc(sizeof *spec);
     const struct spec_reader r = { .source = input->source,
                                    .text = str_from(text),
                                    .faults = &faults,
-                                   .old_rules = rules < 2,
-                                   .sampler_rules = &rules,
-                                   .rules = rules,
                                    .trace = trace,
                                    .inputs = &spec->inputs };
     spec->text = mem_strdup(text);
-    spec->rules = rules;
+    spec->rules = input->rules != NULL ? *input->rules : SWEEP_RULES;
     spec->of_optuna = strstr(text, OPTUNA_RUNNER) != NULL;
     read_all(spec_item(&r, root, NULL), input, spec);
     code = spec_faults_first(&faults, err);
@@ -520,7 +488,7 @@ uint64_t sweep_spec_trials(const struct sweep_spec *spec)
     if (offered == 0 || wanted == 0) {
         return offered + wanted;
     }
-    return offered < wanted ? offered : wanted;
+    return MIN_OF(offered, wanted);
 }
 
 bool objective_better(const struct objective *objective, double a, double b)

@@ -85,7 +85,7 @@ struct resources {
     uint32_t cpus;
     bool cpus_share; /* `share`: cpus is 1, and it gets an even share of its agent's */
     uint32_t gpus;   /* devices that it sees */
-    uint32_t gpu_share;    /* of its one device, see spec.h; 0: all */
+    uint32_t gpu_share;    /* of its one device, see gpu_share.h; 0: all */
     uint64_t memory_bytes; /* 0: not asked for */
     uint32_t nodes; /* machines of one job; of more than one it has all that its agent
                        offers, and CPUs, GPUs and memory are those of each */
@@ -106,7 +106,9 @@ struct run_options {
     double weight;      /* its share of slots, beside other sweeps of the coordinator */
     int32_t priority;   /* those with a higher one go first */
     struct resources resources;
-    bool names_gpus;       /* the file has `gpus`, if only 0 */
+    bool names_gpus; /* the file has `gpus`, if only 0 */
+    const char
+        *unshared_by; /* static: why `gpus: auto` means 1 here; NULL: it does not */
     int64_t time_limit_ms; /* per attempt; 0: none */
     int64_t grace_ms;      /* between TERM and KILL */
     struct retry_limits retry;
@@ -185,9 +187,10 @@ struct artifact_rule {
 
 /* `keep_files`: the files in a working copy that no artifact_rule names. */
 struct keep_files {
-    uint32_t best;  /* trials that keep them; 0: none */
-    uint64_t bytes; /* of all these trials together */
-    bool given;     /* the file has the key */
+    uint32_t best;         /* trials that keep them; 0: none */
+    uint64_t bytes;        /* of all these trials together */
+    uint64_t others_bytes; /* of the smallest files that any other trial keeps */
+    bool given;            /* the file has the key */
 };
 
 /* What the best trial leaves becomes a version of a registered model. */
@@ -223,6 +226,8 @@ struct project {
     char *workdir; /* where trials start, below the project's top; NULL: there */
     char **writes; /* paths below the top that are never links in a working copy */
     size_t writes_len;
+    char **shared; /* paths that are always links there; a directory's ends in '/' */
+    size_t shared_len;
     bool freeze;  /* local trials run the package too, and each command updates it */
     char *entry;  /* entry point of the MLproject file; "main" by default */
     bool package; /* agents get the project from the coordinator; else they must see its
@@ -256,12 +261,6 @@ struct import_source {
 /* Why the keys of a source do not go together; NULL: they do. */
 const char *import_source_problem(const struct import_source *source);
 
-/* The oldest agents that accept a sweep file. Agents parse the file themselves. */
-struct agent_need {
-    uint32_t rules;     /* SWEEP_RULES that they must know; 0: any agent */
-    const char *sweeps; /* static: why, to follow "trials of" */
-};
-
 struct config_spec;
 struct continue_spec;
 struct input_spec;
@@ -278,7 +277,7 @@ struct sweep_spec {
     char *name;
     char *experiment; /* the name of its MLflow experiment; NULL: Default */
     char *text;     /* the file as it is stored: without the password of its project */
-    uint32_t rules; /* SWEEP_RULES (core/record.h) when the sweep began */
+    uint32_t rules; /* see core/stored_rules.h */
     bool of_optuna; /* `winnow optuna` wrote it */
     struct project project;
     struct config_spec *config;       /* `config`; NULL: none */
@@ -339,12 +338,7 @@ struct sweep_spec {
     size_t secrets_len;
     bool once;         /* no `space`: one trial, whose parameters are `params` */
     bool no_objective; /* the objective is NO_OBJECTIVE_METRIC */
-    struct agent_need agent_need;
 };
-
-/* For the parser, when it reads a key that agents before these rules reject. The first
- * call with the highest rules counts. */
-void spec_needs_agent(struct sweep_spec *spec, uint32_t rules, const char *sweeps);
 
 struct spec_faults;
 
@@ -359,14 +353,13 @@ struct sweep_spec_input {
     const struct sampler_registry *samplers;
     const struct pruner_registry *pruners;
     bool command_optional;      /* ask-tell: no command, project or bound needed */
-    const uint32_t *rules;      /* SWEEP_RULES when the sweep began; NULL: it is new */
+    const uint32_t *rules;      /* see core/stored_rules.h; NULL: the sweep is new */
     struct spec_faults *faults; /* gets all that is wrong; NULL: the first is enough */
 };
 
 /* Parses and checks. Every error is `file:line:col: what, what was expected, nearest`.
  * The project's URL is without its password (spec_secret.c); who fetches the project
  * asks sweep_spec_parse_project. */
-MUST_USE
 enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
                                struct sweep_spec **spec_out,
                                struct err *err);
@@ -378,7 +371,6 @@ bool spec_text_acts_here(const char *text, size_t len);
 
 /* Just the project that the text names, without checking the rest. The caller reads
  * MLproject there before sweep_spec_parse; project_fini. */
-MUST_USE
 enum err_code sweep_spec_parse_project(const char *text,
                                        size_t len,
                                        const char *source,

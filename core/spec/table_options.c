@@ -121,8 +121,7 @@ enum err_code table_options_of_file(const char *text,
     struct spec_faults faults = { .len = 0 };
     const struct spec_reader r = { .source = source,
                                    .text = str_from(text),
-                                   .faults = &faults,
-                                   .rules = SWEEP_RULES };
+                                   .faults = &faults };
     if (yaml_parse(text, strlen(text), source, &root, err) != ERR_OK) {
         return err->code;
     }

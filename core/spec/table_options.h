@@ -19,7 +19,7 @@ enum err_code table_options_of_file(const char *text,
                                     const char *source,
                                     char **name_out,
                                     json_t **options_out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 /* The expected values if this one is invalid, or else NULL. */
 const char *table_option_fault(const char *name, const char *value);
 /* "a=b,c" as {"a": "b", "": "c"}; an object stays. New reference. */

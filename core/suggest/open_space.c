@@ -217,7 +217,7 @@ enum err_code open_space_extend(const struct sweep_spec *spec,
                                 struct err *err)
 {
     AUTO_SPACE_DRAFT struct space_draft draft;
-    struct taken_params parsed = { 0 };
+    struct taken_params parsed = {};
     const char *name = NULL;
     json_t *param = NULL;
     enum err_code code = ERR_OK;
@@ -260,6 +260,7 @@ static bool grew_from(const struct param *learned, const struct param *given)
            && given->high_name == NULL && learned->low_name == NULL
            && learned->high_name == NULL && same_condition(learned->when, given->when)
            && learned->has_guess == given->has_guess && learned->guess == given->guess
+           && learned->center == given->center && learned->sigma == given->sigma
            && suggest_check_same(learned, given, NULL) == ERR_OK
            && !widen(learned, given, &hull);
 }

@@ -28,14 +28,12 @@ void space_draft_fini(struct space_draft *draft);
 /* Adds the parameter, or widens the one of its name until that has all its values.
  * ERR_INVALID: the known one has another kind, scale or choices. ERR_UNSUPPORTED: the
  * space cannot hold it. Either leaves the draft unchanged. */
-enum err_code space_draft_add(struct space_draft *draft,
-                              const struct param *asked,
-                              struct err *err) MUST_USE;
+enum err_code
+space_draft_add(struct space_draft *draft, const struct param *asked, struct err *err);
 
 /* The spec's file with the drafted space (mem_free). */
-enum err_code space_draft_print(const struct space_draft *draft,
-                                char **text_out,
-                                struct err *err) MUST_USE;
+enum err_code
+space_draft_print(const struct space_draft *draft, char **text_out, struct err *err);
 
 /* False for a closed space, and for a grid, whose cells are numbered in advance. */
 bool open_space_grows(const struct sweep_spec *spec);
@@ -45,7 +43,7 @@ bool open_space_grows(const struct sweep_spec *spec);
 enum err_code open_space_extend(const struct sweep_spec *spec,
                                 const json_t *params,
                                 char **text_out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* The file of `given` with the parameters and ranges that a sweep has `learned` since
  * it began with such a file (mem_free). NULL if there is nothing to keep. */
@@ -60,14 +58,14 @@ char *open_space_keep(const struct sweep_spec *given,
 enum err_code taken_parse_spec(const char *name,
                                const char *text,
                                struct space **space_out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* Parses a value that the program chose itself. A number outside the range is accepted,
  * as in Optuna, and the range is widened to include it. */
 enum err_code taken_parse_fixed(struct space *space,
                                 const char *text,
                                 double *v_out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* Appends parameter i as canonical JSON, without `when`, `guess` and `grid`. */
 void taken_print_spec(const struct space *space, size_t i, struct strbuf *out);
@@ -80,7 +78,7 @@ enum err_code taken_parse(const char *name,
                           const char *text,
                           struct space **space_out,
                           double *v_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* JSON text for the parsers above (mem_free). Unlike json_dump_line it keeps 1.0 apart
  * from 1. */
@@ -149,11 +147,11 @@ void suggested_value_fini(struct suggested_value *value);
 enum err_code suggest_value(const struct suggest_trial *trial,
                             const struct suggest_param *request,
                             struct suggested_value *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ERR_INVALID unless both have the same kind, scale and choices. */
 enum err_code suggest_check_same(const struct param *known,
                                  const struct param *asked,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

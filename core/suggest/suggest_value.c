@@ -83,7 +83,7 @@ enum err_code suggest_check_same(const struct param *known,
 static enum err_code
 check_conflict(const struct param *known, const struct param *asked, struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     return suggest_check_same(known, asked, &why) == ERR_OK
                ? ERR_OK
                : err_set(err, ERR_EXISTS, "%s", why.msg);
@@ -173,21 +173,22 @@ static enum err_code return_declared(const struct suggest_trial *trial,
 {
     const struct space *space = trial->spec->space;
     const char *name = asked->params[0].name;
-    int32_t i = space_find(space, name);
+    int32_t i = space_find_all(space, name);
     if (i < 0) {
         return err_set(err, ERR_NOTFOUND,
                        "the sweep has no parameter '%s'; add it to 'space', or set "
                        "'open: true' in the sweep file",
                        name);
     }
-    if (isnan(trial->x[i])) {
+    double v = space_at(space, (size_t)i, trial->x);
+    if (isnan(v)) {
         return err_set(
             err, ERR_STATE,
             "'%s' has no value in this trial because its 'when' condition is "
             "false",
             name);
     }
-    const struct settled declared = { space, (size_t)i, trial->x[i], "the sweep file" };
+    const struct settled declared = { space, (size_t)i, v, "the sweep file" };
     return return_settled(&declared, asked, fixed, out, err);
 }
 

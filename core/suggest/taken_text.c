@@ -130,10 +130,9 @@ static enum err_code read_space(const char *name,
                                 struct err *err)
 {
     struct spec_faults faults = { .len = 0 };
-    /* Stored requests have no rules of their own, so these must not change. */
     const struct spec_reader reader = { .source = SOURCE,
                                         .faults = &faults,
-                                        .rules = 4 };
+                                        .is_request = true };
     AUTO_FREE char *key_text = mem_strdup(name);
     struct yaml_node key = { .kind = YAML_SCALAR,
                              .text = key_text,
@@ -176,7 +175,7 @@ enum err_code taken_parse_spec(const char *name,
                                struct err *err)
 {
     AUTO_YAML struct yaml_node *node = NULL;
-    struct err problem = { 0 };
+    struct err problem = {};
     if (parse_yaml(text, &node, &problem) != ERR_OK) {
         return err_set(err, ERR_INVALID,
                        "cannot parse the range of '%s' (%s); expected a map such as "
@@ -310,7 +309,7 @@ enum err_code taken_parse(const char *name,
     AUTO_YAML struct yaml_node *root = NULL;
     AUTO_STRBUF struct strbuf list = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
     struct space *space = NULL;
-    struct value value = { 0 };
+    struct value value = {};
     enum err_code code = yaml_parse(text, strlen(text), SOURCE, &root, err);
     if (code != ERR_OK) {
         return code;

@@ -23,7 +23,7 @@ static enum err_code read_header(struct cell_reader *csv,
                                  json_t *names,
                                  struct err *err)
 {
-    struct map_str seen = { 0 };
+    struct map_str seen = {};
     enum err_code code = ERR_OK;
     size_t line = csv->line;
     do {

@@ -4,6 +4,9 @@
 
 #include "base/printable.h"
 
+/* Maximum size of one cell. */
+#define CELL_BYTES_MAX ((size_t)256 * 1024)
+
 /* A comma asks for quotes under each separator: programs guess which one it is. */
 static bool needs_quotes(struct str text, char sep)
 {
@@ -47,4 +50,19 @@ void csv_cell_add(struct str text, char sep, struct strbuf *out)
 void csv_cell_add_marked(struct str text, char sep, struct strbuf *out)
 {
     add_cell(text, cell_text_needs_mark(text) ? "'" : "", sep, out);
+}
+
+void csv_cell_add_json(const json_t *value, char sep, struct strbuf *out)
+{
+    if (value == NULL || json_is_null(value)) {
+        return;
+    }
+    if (json_is_string(value)) {
+        csv_cell_add_marked(str_from(json_string_value(value)), sep, out);
+        return;
+    }
+    struct strbuf text = STRBUF_INIT(CELL_BYTES_MAX);
+    json_emit(value, &text, false);
+    csv_cell_add_marked(strbuf_str(&text), sep, out);
+    strbuf_fini(&text);
 }

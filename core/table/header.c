@@ -354,7 +354,7 @@ static struct sides compare(struct str names, struct str row, char sep)
 {
     struct cell_reader above = { .text = names, .line = 1, .sep = sep };
     struct cell_reader below = { .text = row, .line = 1, .sep = sep };
-    struct sides sides = { 0 };
+    struct sides sides = {};
     enum cell_kind before = CELL_EMPTY; /* in the row above, one to the left */
     size_t above_all = 0;
     strbuf_init(&above.cell, LINE_BYTES_MAX);
@@ -421,7 +421,7 @@ static bool may_separate(struct str names, struct str row, char sep, bool blanks
 
 struct table_fit table_fit(struct str names, struct str row, bool blanks)
 {
-    struct table_fit best = { 0 };
+    struct table_fit best = {};
     for (size_t i = 0; i <= SEPARATORS_LEN; i++) {
         char sep = SEP_NONE;
         if (i < SEPARATORS_LEN) {

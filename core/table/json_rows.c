@@ -68,7 +68,7 @@ read_values(struct str text, struct csv_table *table, struct err *err)
         }
         enum err_code code = add_row(table, row, line, err);
         if (code != ERR_OK) {
-            err_wrap(err, "line %zu", line);
+            (void)err_wrap(err, "line %zu", line);
             return code;
         }
         for (size_t end = at + len; at < end; at++) {
@@ -86,7 +86,7 @@ add_items(const json_t *items, struct csv_table *table, struct err *err)
     for (size_t i = 0; i < json_array_size(items); i++) {
         enum err_code code = add_row(table, json_array_get(items, i), i + 1, err);
         if (code != ERR_OK) {
-            err_wrap(err, "item %zu", i + 1);
+            (void)err_wrap(err, "item %zu", i + 1);
             return code;
         }
     }

@@ -44,7 +44,7 @@ struct cell_reader {
 
 /* Reads one cell and what separates it from the next. ERR_INVALID with the line: a
  * quote without its end. */
-enum err_code cell_reader_next(struct cell_reader *cells, struct err *err) MUST_USE;
+enum err_code cell_reader_next(struct cell_reader *cells, struct err *err);
 
 /* Passes over lines that only rule off, as `|---|---|` or `+----+`, and say nothing. */
 void cell_reader_skip_rules(struct cell_reader *cells);
@@ -122,13 +122,13 @@ struct table_options {
 /* Each takes the value of its option. ERR_USAGE names the option. */
 enum err_code table_options_set_delimiter(struct table_options *options,
                                           const char *value,
-                                          struct err *err) MUST_USE;
+                                          struct err *err);
 enum err_code table_options_set_decimal(struct table_options *options,
                                         const char *value,
-                                        struct err *err) MUST_USE;
+                                        struct err *err);
 enum err_code table_options_add_type(struct table_options *options,
                                      const char *value,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 
 /* Whether --na names the text. */
 bool table_options_is_na(const struct table_options *options, struct str text);
@@ -233,7 +233,7 @@ void column_add_late_warning(struct typed_column *column,
 enum err_code column_read(const struct typed_column *column,
                           const struct column_context *context,
                           struct table_cell *cell,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* Appends the cell as one JSON value. */
 void table_cell_add_json(const struct table_cell *cell, struct strbuf *out);
 
@@ -254,7 +254,7 @@ enum err_code csv_parse(struct str text,
                         const struct map_str *known,
                         char delimiter,
                         struct csv_table *out,
-                        struct err *err) MUST_USE;
+                        struct err *err);
 void csv_table_fini(struct csv_table *table);
 #define AUTO_CSV_TABLE CLEANUP(csv_table_fini)
 
@@ -265,6 +265,8 @@ void csv_table_fini(struct csv_table *table);
 void csv_cell_add(struct str text, char sep, struct strbuf *out);
 /* The same, with formulas escaped for spreadsheets (cell_text.c). */
 void csv_cell_add_marked(struct str text, char sep, struct strbuf *out);
+/* The same for any value; nothing for NULL and null. */
+void csv_cell_add_json(const json_t *value, char sep, struct strbuf *out);
 
 /* ---- header.c: finds a table's header and the separator of its cells. */
 
@@ -325,7 +327,7 @@ struct table_fit table_fit(struct str names, struct str row, bool blanks);
 enum err_code json_rows_read(struct str text,
                              struct csv_table *out,
                              const char **unit_out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* ---- table_reader.c: reads a delimited table as rows of typed cells. The caller owns
  * the text, and may supply it in parts. */
@@ -363,7 +365,7 @@ struct table_reader {
 enum err_code table_reader_open(struct table_reader *table,
                                 const struct table_config *config,
                                 struct str text,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 void table_reader_fini(struct table_reader *table);
 #define AUTO_TABLE_READER CLEANUP(table_reader_fini)
 
@@ -372,15 +374,14 @@ void table_reader_fini(struct table_reader *table);
 size_t table_reader_sample(struct table_reader *table, bool is_cut);
 /* Applies --column-type and decides all columns; may be repeated. ERR_USAGE: the option
  * names no column or contradicts a declared type. */
-enum err_code table_reader_decide(struct table_reader *table, struct err *err) MUST_USE;
+enum err_code table_reader_decide(struct table_reader *table, struct err *err);
 /* Appends a line for each guess that the user should see. */
 void table_reader_add_warnings(const struct table_reader *table, struct strbuf *out);
 
 /* Reads the next row into `cells`; *found_out is false at the end of the text. Errors
  * do not name the row. If the text is a part and csv.at reaches its end, the result is
  * void: restore csv.at and csv.line, and repeat the call with more text. */
-enum err_code table_reader_next(struct table_reader *table,
-                                bool *found_out,
-                                struct err *err) MUST_USE;
+enum err_code
+table_reader_next(struct table_reader *table, bool *found_out, struct err *err);
 
 #endif

@@ -440,7 +440,7 @@ table_reader_next(struct table_reader *table, bool *found_out, struct err *err)
         code =
             column_read(&table->columns.ptr[i], &table->context, &table->cells[i], err);
         if (code != ERR_OK && table->context.is_request) {
-            err_wrap(err, "line %zu", table->row_line);
+            (void)err_wrap(err, "line %zu", table->row_line);
         }
     }
     if (code == ERR_OK && *found_out && is_other_header(table)) {

@@ -74,7 +74,7 @@ enum err_code
 artifact_place_parse(const char *text, struct artifact_place *out, struct err *err)
 {
     struct str rest = str_from(text);
-    struct str before = { 0 };
+    struct str before = {};
     struct str part;
     while (str_split_next(&rest, '/', &part)) {
         if (str_eq_c(part, "artifacts") && is_id(before)) {

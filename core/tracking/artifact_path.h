@@ -26,15 +26,13 @@ struct artifact_place {
 
 /* "EXPERIMENT/RUN/artifacts/PATH", or EXPERIMENT/models/MODEL/… for the files of a
  * logged model; EXPERIMENT may be any folder. *out borrows from it. */
-enum err_code artifact_place_parse(const char *text,
-                                   struct artifact_place *out,
-                                   struct err *err) MUST_USE;
+enum err_code
+artifact_place_parse(const char *text, struct artifact_place *out, struct err *err);
 
 /* The same of what a registered version or a logged model names: runs:/RUN/PATH, or
  * mlflow-artifacts: with or without a host. ERR_NOTFOUND: it is kept elsewhere. */
-enum err_code artifact_place_of_uri(const char *uri,
-                                    struct artifact_place *out,
-                                    struct err *err) MUST_USE;
+enum err_code
+artifact_place_of_uri(const char *uri, struct artifact_place *out, struct err *err);
 
 /* The answer to artifacts/list as the proxy of files gives it (mem_free): without the
  * root, and with names for paths. What is no such answer stays as it is. */

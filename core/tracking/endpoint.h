@@ -101,13 +101,12 @@ bool endpoint_takes_run_key(enum endpoint_id id);
  * numbers are numbers, run_uuid becomes run_id, enums become numbers, texts that MLflow
  * cuts are cut. ERR_INVALID, in MLflow's words, when it has not the right form; the
  * request may then be half changed. */
-enum err_code
-endpoint_check(enum endpoint_id id, json_t *request, struct err *err) MUST_USE;
+enum err_code endpoint_check(enum endpoint_id id, json_t *request, struct err *err);
 
 /* Whether a log-batch request, checked so far, has too many entries together with as
  * many metrics as were taken out of it before. */
 enum err_code
-endpoint_check_batch(const json_t *request, size_t metrics, struct err *err) MUST_USE;
+endpoint_check_batch(const json_t *request, size_t metrics, struct err *err);
 
 /* A key as MLflow allows it: at most METRIC_NAME_CHARS_MAX characters, word characters
  * and "/.-: ", and a normal path. */

@@ -271,7 +271,7 @@ static enum err_code read_key(struct parser *parser,
         || words.name.text.len == 0) {
         return make_key(parser, &words, flags, out);
     }
-    struct err unknown = { 0 };
+    struct err unknown = {};
     struct parser probe = *parser;
     probe.lexer.err = &unknown;
     if (make_key(&probe, &words, flags, out) != ERR_OK) {
@@ -476,7 +476,7 @@ enum err_code
 filter_parse(enum filter_of of, struct str text, struct filter *out, struct err *err)
 {
     struct parser parser;
-    struct filter filter = { .clauses = { 0 } };
+    struct filter filter = { .clauses = {} };
     enum err_code code = begin(&parser, of, "filter", text, err);
     bool more = code == ERR_OK && parser.token.kind != FILTER_TOKEN_END;
     while (more) {

@@ -137,10 +137,8 @@ struct filter_order {
 
 /* ERR_INVALID says the column, counted in characters from 1, and what was expected;
  * ERR_TOOBIG beyond FILTER_BYTES_MAX or FILTER_CLAUSES_MAX. */
-enum err_code filter_parse(enum filter_of of,
-                           struct str text,
-                           struct filter *out,
-                           struct err *err) MUST_USE;
+enum err_code
+filter_parse(enum filter_of of, struct str text, struct filter *out, struct err *err);
 /* Zeroed ones are fine. */
 void filter_fini(struct filter *filter);
 #define AUTO_FILTER CLEANUP(filter_fini)
@@ -150,7 +148,7 @@ void filter_fini(struct filter *filter);
 enum err_code filter_order_parse(enum filter_of of,
                                  struct str text,
                                  struct filter_order *order,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 void filter_order_fini(struct filter_order *order);
 #define AUTO_FILTER_ORDER CLEANUP(filter_order_fini)
 

@@ -36,8 +36,7 @@ struct filter_lexer {
 };
 
 /* Reads the token that begins at or behind lexer->at and moves behind it. */
-enum err_code filter_lex(struct filter_lexer *lexer,
-                         struct filter_token *token_out) MUST_USE;
+enum err_code filter_lex(struct filter_lexer *lexer, struct filter_token *token_out);
 /* What it says, owned. */
 char *filter_token_text(const struct filter_token *token) MUST_USE;
 /* ERR_INVALID with the column of byte `at` before the message. */

@@ -13,6 +13,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "core/tracking/endpoint.h"
 
@@ -261,7 +262,7 @@ struct metric_batch *metric_read(struct str body, struct strbuf *rest)
     const char *from = scan.at;
     size_t guess = body.len / METRIC_BYTES_LEAST;
     struct metric_batch *batch = mem_alloc(sizeof *batch);
-    vec_reserve(&batch->points, guess < BATCH_METRICS_MAX ? guess : BATCH_METRICS_MAX);
+    vec_reserve(&batch->points, MIN_OF(guess, BATCH_METRICS_MAX));
     if (!take_metrics(&scan, batch)) {
         metric_batch_destroy(batch);
         return NULL;

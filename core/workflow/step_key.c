@@ -166,7 +166,7 @@ void step_key_make(const struct step_facts *facts, struct step_key *out)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_JSON json_t *parts = json_object();
-    struct key_lines lines = { .all = { 0 } };
+    struct key_lines lines = { .all = {} };
     json_t *keys = json_object();
     add_definition(&lines, facts->spec);
     add_contents(&lines, facts);

@@ -85,7 +85,7 @@ find_output(const struct workflow *workflow, struct step_input *input, struct er
         return err->code;
     }
     const struct step *producer = &workflow->steps[input->step];
-    AUTO_VEC VEC(const char *) known = { 0 };
+    AUTO_VEC VEC(const char *) known = {};
     input->output = input->name + len + 1;
     for (size_t i = 0; i < producer->outputs.len; i++) {
         const char *output = producer->outputs.ptr[i];
@@ -99,7 +99,7 @@ find_output(const struct workflow *workflow, struct step_input *input, struct er
         }
         vec_push(&known, output);
     }
-    unknown_name("output", input->output, known.ptr, known.len, err);
+    (void)unknown_name("output", input->output, known.ptr, known.len, err);
     return err_wrap(err, "reference to step '%s'", name);
 }
 
@@ -109,7 +109,7 @@ static enum err_code find_input(const struct workflow *workflow,
                                 bool in_command,
                                 struct err *err)
 {
-    AUTO_VEC VEC(const char *) known = { 0 };
+    AUTO_VEC VEC(const char *) known = {};
     for (input->input = 0; input->input < workflow->inputs.len; input->input++) {
         vec_push(&known, workflow->inputs.ptr[input->input].name);
         if (strcmp(known.ptr[input->input], input->name) == 0) {
@@ -141,7 +141,7 @@ static void add_input(const struct workflow *workflow,
         }
     }
     struct step_input input = { .name = mem_strdup(ref->text), .step = NO_STEP };
-    struct err problem = { 0 };
+    struct err problem = {};
     enum err_code code = find_input(workflow, &input, in_command, &problem);
     if (code != ERR_OK && strchr(ref->text, '/') != NULL) {
         code = find_output(workflow, &input, &problem);
@@ -193,7 +193,7 @@ scan_values(const struct workflow *workflow, struct step *step, struct spec_item
 {
     static const char *const places[][2] = { { "config", "set" },
                                              { "wandb", "config" } };
-    AUTO_VEC VEC(const void *) nodes = { 0 };
+    AUTO_VEC VEC(const void *) nodes = {};
     vec_push(&nodes, yaml_get(step->node, "command"));
     for (size_t i = 0; i < ARRAY_LEN(places); i++) {
         const struct yaml_node *own = yaml_get(step->node, places[i][0]);
@@ -244,7 +244,7 @@ static bool read_source(const struct workflow *workflow,
                         struct spec_item item,
                         const char *wanted)
 {
-    struct err problem = { 0 };
+    struct err problem = {};
     const char *name = NULL;
     if (!spec_text(item, &name)) {
         return false;
@@ -277,7 +277,7 @@ static void link_continued(const struct workflow *workflow,
                            struct step *step,
                            struct spec_item item)
 {
-    struct err problem = { 0 };
+    struct err problem = {};
     const char *name = NULL;
     if (!spec_text(item, &name)) {
         return;

@@ -86,7 +86,7 @@ enum err_code step_input_resolve(const struct workflow *workflow,
                                  struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    struct input_list list = { 0 };
+    struct input_list list = {};
     strbuf_adds(&text, "inputs: {");
     put_input(workflow, input, results, &text);
     strbuf_adds(&text, "}\n");
@@ -118,7 +118,7 @@ static void put_spelled(const char *spelled, const json_t *value, struct strbuf 
     bool is_count = yaml_parse(text, strlen(text), "", &list, NULL) == ERR_OK
                     && list->len == 1 && list->items[0]->kind == YAML_SCALAR
                     && yaml_scalar_kind(list->items[0]) == YAML_FLOAT
-                    && spec_lists_counts(list, SWEEP_RULES);
+                    && spec_lists_counts(list);
     if (is_count) {
         strbuf_addf(out, "%.1f", json_number_value(value));
     } else {
@@ -213,7 +213,7 @@ static void link_to_source(const struct workflow *workflow,
     AUTO_FREE char *given =
         results != NULL ? mem_printf("'%s'", json_text(results[source], "sweep_id"))
                         : step_text(workflow, source, NULL);
-    struct err err = { 0 };
+    struct err err = {};
     IGNORE_ERR(results != NULL ? spec_text_replace(text, "continue.sweep", given, &err)
                                : continue_text_inherit(text, given, &err),
                "parsing the text reports it");

@@ -273,7 +273,7 @@ workflow_parse(const char *text, const char *source, struct spec_faults *faults)
                                    .text = str_from(text),
                                    .faults = faults };
     size_t before = faults->len;
-    struct err err = { 0 };
+    struct err err = {};
     workflow->text = mem_strdup(text);
     workflow->source = mem_strdup(source);
     if (yaml_parse(text, r.text.len, source, &workflow->root, &err) == ERR_OK) {

@@ -99,7 +99,7 @@ size_t workflow_find(const struct workflow *workflow, const char *name);
 enum err_code workflow_need(const struct workflow *workflow,
                             const char *name,
                             size_t *step_out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* The top-level value of `key` if it applies to this kind of step, else NULL. */
 const struct yaml_node *workflow_shared(const struct workflow *workflow,
@@ -142,7 +142,7 @@ enum err_code step_input_resolve(const struct workflow *workflow,
                                  const struct step_input *input,
                                  json_t *const *results,
                                  struct input_spec *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* The part of the message after "SOURCE:LINE:COLUMN: ", or all of it. */
 const char *step_error_text(const struct err *fault, const char *source);

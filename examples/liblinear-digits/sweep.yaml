@@ -12,5 +12,5 @@ space:
   bias:   {choice: [-1, 1], ordered: false}
 search: {sampler: grid}
 metrics:
-  - {pattern: 'Cross Validation Accuracy = (?<accuracy>[0-9.]+)%', scale: 0.01}
+  - {pattern: 'Cross Validation Accuracy = (?<accuracy>\S+)%', scale: 0.01}
 tags: {data: digits, program: liblinear}

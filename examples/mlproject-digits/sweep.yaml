@@ -13,4 +13,4 @@ space:
 search: {sampler: random, seed: 3}
 budget: {trials: 30}
 metrics:
-  - {pattern: 'Cross Validation Accuracy = (?<accuracy>[0-9.]+)%', scale: 0.01}
+  - {pattern: 'Cross Validation Accuracy = (?<accuracy>\S+)%', scale: 0.01}

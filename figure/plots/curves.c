@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 
 #define NUMBERED 3
 
@@ -32,8 +33,8 @@ static struct figure_panel *add_panel(struct figure *figure, const json_t *respo
         const json_t *values = json_object_get(json_array_get(curves, c), "value");
         for (size_t i = 0; i < json_array_size(steps); i++) {
             double step = number_at(steps, i);
-            low = step < low ? step : low;
-            high = step > high ? step : high;
+            low = MIN_OF(step, low);
+            high = MAX_OF(step, high);
             range.values[range.len++] = number_at(values, i);
         }
         const json_t *curve = json_array_get(curves, c);

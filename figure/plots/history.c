@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 
 void history_plot_read(struct history_plot *h)
 {
@@ -72,7 +73,7 @@ static double last_number(const struct history_plot *all, size_t len)
     for (size_t s = 0; s < len; s++) {
         const struct plot_trials *t = &all[s].trials;
         double number = t->len > 0 ? number_at(t->number, t->len - 1) : 0;
-        last = number > last ? number : last;
+        last = MAX_OF(number, last);
     }
     return last;
 }

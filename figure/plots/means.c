@@ -63,8 +63,8 @@ static const char *label_of(const struct drawing *d, const char *name)
         for (size_t k = 0; k < json_array_size(points) && (k == 0 || !d->by_step);
              k++) {
             int64_t runs = json_int(json_array_get(points, k), "runs");
-            fewest = runs > 0 ? min_i64(fewest, runs) : fewest;
-            most = max_i64(most, runs);
+            fewest = runs > 0 ? MIN_OF(fewest, runs) : fewest;
+            most = MAX_OF(most, runs);
         }
     }
     return figure_text(d->figure, "%s (n=%s%lld)", name,

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/printable.h"
 
 #define LABEL_BYTES_MAX 65536
@@ -37,8 +38,8 @@ static void read_numbers(struct param_axis *axis, const json_t *about)
     double high = json_num(about, "high");
     for (size_t i = 0; i < json_array_size(axis->x); i++) {
         double x = number_at(axis->x, i);
-        low = x < low ? x : low;
-        high = x > high ? x : high;
+        low = MIN_OF(x, low);
+        high = MAX_OF(x, high);
     }
     axis->scale = scale_numbers(low, high, json_flag(about, "log"));
     axis->scale.integer = strcmp(json_text(about, "kind"), "int") == 0;

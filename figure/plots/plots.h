@@ -112,7 +112,7 @@ double param_axis_at(const struct param_axis *axis, size_t trial);
 enum err_code param_find(const struct plot_trials *trials,
                          const char *name,
                          size_t *out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* Writes the most important parameters, at most trials->important, and returns their
  * number. */

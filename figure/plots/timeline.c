@@ -116,7 +116,7 @@ static size_t add_attempts(const struct timeline *t, size_t row, const json_t *a
         }
     }
     size_t lanes = assign_lanes(attempts, len);
-    t->panel->lanes = lanes > t->panel->lanes ? lanes : t->panel->lanes;
+    t->panel->lanes = MAX_OF(lanes, t->panel->lanes);
     for (size_t i = 0; i < len; i++) {
         add_attempt(t, &attempts[i], row, lanes);
     }
@@ -129,7 +129,7 @@ static double highest_load(const json_t *agents)
     for (size_t row = 0; row < json_array_size(agents); row++) {
         const json_t *busy = json_object_get(json_array_get(agents, row), "busy");
         for (size_t i = 0; i < json_array_size(busy); i++) {
-            most = max_f64(number_at(busy, i), most);
+            most = MAX_OF(number_at(busy, i), most);
         }
     }
     return most;
@@ -219,7 +219,7 @@ double timeline_figure(struct figure *figure,
                   { "time (days)", 8.64e7 } };
     struct timeline t = { .agents = json_object_get(response, "agents"),
                           .from_ms = json_int(response, "from_time") };
-    double span_ms = max_f64((double)(json_int(response, "to_time") - t.from_ms), 1);
+    double span_ms = MAX_OF((double)(json_int(response, "to_time") - t.from_ms), 1);
     size_t unit = 0;
     while (unit + 1 < ARRAY_LEN(units) && span_ms >= 3 * units[unit + 1].ms) {
         unit++;

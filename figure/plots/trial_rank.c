@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trial_rank.c – reads the store's ranks. An older coordinator sends none, so the
- * objective values are used instead. */
+/* trial_rank.c – reads the store's ranks. */
 #include "figure/plots/trial_rank.h"
 
 #include <math.h>

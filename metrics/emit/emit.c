@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 
 /* Points of names with other capitals that are kept; of more the last one is. */
 #define CAPITAL_POINTS_MAX 10000u
@@ -142,7 +143,7 @@ static void flush_held(struct line_scan *scan, size_t len)
         if (!entry->in_file && (entry->count == 0 || !is_repeated(entry, &point))) {
             point.time_ms = scan->time_ms;
             take_point(names, &point);
-            name_entry_anchor(names, entry);
+            name_entry_anchor(entry);
             vec_push(&scan->points->items, point);
         }
     }
@@ -235,7 +236,7 @@ static void number_points(struct line_scan *scan, size_t from)
             entry->positioned |= (stepped || headed) && !scan->numbered;
             take_point(scan->names, &point);
             if (stepped && scan->printed) {
-                name_entry_anchor(scan->names, entry);
+                name_entry_anchor(entry);
             }
             scan->points->items.ptr[len++] = point;
         }
@@ -321,8 +322,7 @@ void scan_set_position(struct line_scan *scan, double value, struct str text)
     struct metric_names *names = scan->names;
     int64_t step = 0;
     bool whole = i64_from_f64(value, &step) == ERR_OK;
-    if (!names->legacy
-        && (!whole || (names->splits_epochs && str_chr(text, '.') < text.len))) {
+    if (!whole || (names->splits_epochs && str_chr(text, '.') < text.len)) {
         names->state_changed |= (names->fractions & FRACTIONAL_PATTERN) == 0;
         names->fractions |= FRACTIONAL_PATTERN;
     }
@@ -371,6 +371,6 @@ void scan_accumulate_step(struct line_scan *scan)
         steps->epoch = scan->epoch;
         steps->top = scan->step;
     }
-    steps->top = scan->step > steps->top ? scan->step : steps->top;
+    steps->top = MAX_OF(scan->step, steps->top);
     scan->step = num_add_sat_i64(steps->before, scan->step);
 }

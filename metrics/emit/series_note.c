@@ -112,7 +112,12 @@ static void gather(struct findings *found, bool complete)
     }
     found->early_counts &= complete;
     found->stale &= complete;
-    found->parts = chosen->traits.part && complete ? found->parts + chosen->count : 0;
+    /* The program may also log each fold's own value under that name. */
+    bool is_mean = chosen->is_fold_mean && found->used.len == 1
+                   && chosen->target->count <= chosen->emitted + found->early;
+    is_mean |= (choice->wanted->use & USE_MEAN) != 0;
+    found->parts =
+        chosen->traits.part && complete && !is_mean ? found->parts + chosen->count : 0;
     found->doubts = chosen->doubts;
     /* The last of many batches is a common result, but pairs suggest two series. */
     bool in_pairs = chosen->repeats > 1 && chosen->count + 1 >= 2 * chosen->repeats

@@ -9,6 +9,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "metrics/emit/series_note.h"
 
 /* How long points wait if they look like training values, and if nothing suggests so.
@@ -159,8 +160,8 @@ check_mixing(const struct line_scan *scan, const struct observation *seen, doubl
 static void record_emitted(struct series *series, double value)
 {
     series->emitted++;
-    series->least = value < series->least ? value : series->least;
-    series->most = value > series->most ? value : series->most;
+    series->least = MIN_OF(value, series->least);
+    series->most = MAX_OF(value, series->most);
     series->choice->emitted = true;
 }
 
@@ -348,8 +349,10 @@ void series_route(struct line_scan *scan)
     for (const struct observation *seen = first; seen < end; seen++) {
         struct series_choice *choice = seen->series->choice;
         double value = points[seen->point].value;
-        const struct name_entry *entry =
-            record(scan, seen, value) ? route(scan, seen, value) : NULL;
+        bool is_new = record(scan, seen, value);
+        double mean = series_fold_mean(seen->series, scan, value);
+        value = points[seen->point].value = series_is_used(seen->series) ? mean : value;
+        const struct name_entry *entry = is_new ? route(scan, seen, value) : NULL;
         points[seen->point].name = entry != NULL ? entry->text : NULL;
         removes |= entry == NULL;
         if (choice->note_due && scan->time_ms - choice->chosen_ms >= NOTE_AFTER_MS) {
@@ -393,7 +396,7 @@ release_point(struct line_scan *scan, const struct queued_point *queued, bool fr
     }
     scan_append(scan, &point);
     if (queued->stepped && !from_file) {
-        name_entry_anchor(scan->names, entry);
+        name_entry_anchor(entry);
     }
 }
 

@@ -161,7 +161,7 @@ static void emit_curve(const char *name,
                        size_t len,
                        const struct metric_sink *sink)
 {
-    AUTO_VEC VEC(struct fold_value) last = { 0 };
+    AUTO_VEC VEC(struct fold_value) last = {};
     bool whole = true;
     int64_t step = 0;
     int64_t count = 0;

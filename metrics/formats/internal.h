@@ -9,21 +9,6 @@
 #include "core/table/table.h"
 #include "metrics/formats/formats.h"
 
-/* ---- crc: the checksums in TensorBoard's and W&B's files. */
-
-/* A reflected CRC-32, four bits at a time. `table` determines the polynomial. */
-static inline uint32_t
-crc_compute(const uint32_t table[16], const uint8_t *bytes, size_t len)
-{
-    uint32_t crc = UINT32_MAX;
-    for (size_t i = 0; i < len; i++) {
-        crc ^= bytes[i];
-        crc = crc >> 4 ^ table[crc & 15];
-        crc = crc >> 4 ^ table[crc & 15];
-    }
-    return ~crc;
-}
-
 /* ---- named_rows.c ---- */
 
 struct named_cell {
@@ -137,6 +122,14 @@ void metric_table_line(struct metric_table *table,
 bool metric_table_takes(struct metric_table *table,
                         struct str line,
                         struct metric_names *names);
+
+enum row_quotes {
+    QUOTES_CLOSED,
+    QUOTES_OPEN, /* a quoted cell goes on in the next line */
+    QUOTES_STRAY /* a quote has taken in other rows by mistake */
+};
+/* Of one or several lines, as a row below the header or the words that wait. */
+enum row_quotes metric_table_quotes(struct metric_table *table, struct str row);
 
 /* Its file begins again. */
 void metric_table_rewind(struct metric_table *table);

@@ -8,6 +8,7 @@
  *
  * The frame is the trust: a record whose checksums are wrong ends the reading. */
 #include "metrics/formats/metric_events.h"
+#include "base/minmax.h"
 #include "metrics/formats/internal.h"
 #include "metrics/state/state.h"
 
@@ -37,7 +38,7 @@ struct event_reader {
 /* ---- bytes ------------------------------------------------------------------------
  */
 
-/* CRC-32C. */
+/* CRC-32C, which zlib lacks, four bits at a time. */
 static uint32_t crc32c(const uint8_t *bytes, size_t len)
 {
     static const uint32_t table[16] = {
@@ -45,7 +46,13 @@ static uint32_t crc32c(const uint8_t *bytes, size_t len)
         0x61c69362, 0x7198540d, 0x82f63b78, 0x92a8fc17, 0xa24bb5a6, 0xb21572c9,
         0xc38d26c4, 0xd3d3e1ab, 0xe330a81a, 0xf36e6f75,
     };
-    return crc_compute(table, bytes, len);
+    uint32_t crc = UINT32_MAX;
+    for (size_t i = 0; i < len; i++) {
+        crc ^= bytes[i];
+        crc = crc >> 4 ^ table[crc & 15];
+        crc = crc >> 4 ^ table[crc & 15];
+    }
+    return ~crc;
 }
 
 /* The checksum behind `len` bytes is theirs. */
@@ -235,7 +242,7 @@ static void read_event(const struct event_reader *reader,
 static bool record_fill(struct event_reader *reader, struct str *bytes, size_t want)
 {
     size_t missing = want - reader->record.len;
-    size_t n = bytes->len < missing ? bytes->len : missing;
+    size_t n = MIN_OF(bytes->len, missing);
     strbuf_add(&reader->record, bytes->ptr, n);
     *bytes = str_sub(*bytes, n, bytes->len);
     return reader->record.len == want;

@@ -20,6 +20,7 @@ struct metric_file {
     struct plain_pieces pieces;
     struct strbuf plain;
     struct strbuf partial; /* the line that has not ended */
+    struct strbuf quoted;  /* the lines of a row whose quoted cell has not ended */
     bool skipping;         /* in a line that was too long */
     bool returned;         /* the last byte was a carriage return */
     size_t line;           /* of those that are no JSON and no rows */
@@ -67,11 +68,52 @@ read_line(struct metric_file *file, struct str line, const struct metric_sink *s
     metric_table_line(file->table, line, file->muted, sink);
 }
 
+/* The opening quote was a mistake, so each line counts by itself. */
+static void release_quoted(struct metric_file *file, const struct metric_sink *sink)
+{
+    struct str rest = strbuf_str(&file->quoted);
+    for (struct str line; file->quoted.len > 0 && str_split_next(&rest, '\n', &line);) {
+        read_line(file, line, sink);
+    }
+    strbuf_reset(&file->quoted);
+}
+
+static void
+join_line(struct metric_file *file, struct str line, const struct metric_sink *sink)
+{
+    if (file->quoted.len + line.len >= LINE_BYTES_MAX) {
+        release_quoted(file, sink);
+    }
+    if (file->quoted.len == 0) {
+        bool is_json =
+            file->kind == METRIC_FILE_TEXT && metric_json_takes(file->json, line);
+        if (!is_json && metric_table_quotes(file->table, line) == QUOTES_OPEN) {
+            strbuf_add_str(&file->quoted, line);
+        } else {
+            read_line(file, line, sink);
+        }
+        return;
+    }
+    strbuf_addc(&file->quoted, '\n');
+    strbuf_add_str(&file->quoted, line);
+    /* Without a quote, the line cannot end the cell. */
+    enum row_quotes quotes =
+        str_chr(line, '"') < line.len
+            ? metric_table_quotes(file->table, strbuf_str(&file->quoted))
+            : QUOTES_OPEN;
+    if (quotes == QUOTES_CLOSED) {
+        metric_table_line(file->table, strbuf_str(&file->quoted), file->muted, sink);
+        strbuf_reset(&file->quoted);
+    } else if (quotes == QUOTES_STRAY) {
+        release_quoted(file, sink);
+    }
+}
+
 static void
 line_ends(struct metric_file *file, struct str line, const struct metric_sink *sink)
 {
     if (!file->skipping) {
-        read_line(file, str_trim(line), sink);
+        join_line(file, str_trim(line), sink);
     }
     file->skipping = false;
 }
@@ -154,6 +196,7 @@ void metric_file_end(struct metric_file *file, const struct metric_sink *sink)
     if (file->partial.len > 0) {
         partial_ends(file, sink);
     }
+    release_quoted(file, sink);
     metric_table_finish(file->table, sink);
     metric_json_finish(file->json, sink);
     metric_rows_finish(file->rows, sink);
@@ -165,8 +208,9 @@ void metric_file_again(struct metric_file *file)
         event_reader_reset(file->events);
         return;
     }
-    file->pieces = (struct plain_pieces){ 0 };
+    file->pieces = (struct plain_pieces){};
     strbuf_reset(&file->partial);
+    strbuf_reset(&file->quoted);
     file->skipping = false;
     file->returned = false;
     file->line = 0;
@@ -188,6 +232,7 @@ struct metric_file *metric_file_create(enum metric_file_kind kind, const char *p
     file->table = metric_table_create(file->rows, kind == METRIC_FILE_TABLE);
     file->json = metric_json_create(file->rows);
     strbuf_init(&file->partial, METRIC_JSON_BYTES_MAX);
+    strbuf_init(&file->quoted, LINE_BYTES_MAX);
     strbuf_init(&file->plain, METRIC_JSON_BYTES_MAX);
     return file;
 }
@@ -213,6 +258,7 @@ void metric_file_destroy(struct metric_file *file)
     metric_rows_destroy(file->rows);
     vec_fini(&file->hashes);
     strbuf_fini(&file->partial);
+    strbuf_fini(&file->quoted);
     strbuf_fini(&file->plain);
     event_reader_destroy(file->events);
     mem_free(file);

@@ -151,7 +151,7 @@ static bool is_config(const char *name)
 
 static struct members look_at(const json_t *object)
 {
-    struct members members = { 0 };
+    struct members members = {};
     const char *name = NULL;
     json_t *value = NULL;
     /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
@@ -256,7 +256,7 @@ static void add_document(struct metric_json *json,
                          bool muted,
                          const struct metric_sink *sink)
 {
-    VEC(struct part) parts = { 0 };
+    VEC(struct part) parts = {};
     vec_push(&parts, ((struct part){ .value = document }));
     for (size_t at = 0; at < parts.len; at++) {
         struct part part = parts.ptr[at];

@@ -489,7 +489,7 @@ static struct row_past *past_at(struct metric_rows *rows, size_t number, bool *o
 {
     *old_out = number < rows->past.len;
     while (rows->past.len <= number && number < METRIC_FILE_LINES_MAX) {
-        vec_push(&rows->past, ((struct row_past){ 0 }));
+        vec_push(&rows->past, ((struct row_past){}));
     }
     return number < rows->past.len ? &rows->past.ptr[number] : NULL;
 }
@@ -501,7 +501,7 @@ static void read_row(struct metric_rows *rows,
     const struct row_cell *cell = step_cell(rows);
     double told = cell != NULL ? cell->value : (double)NAN;
     struct row_past now = past_of(rows, told);
-    struct row_past none = { 0 };
+    struct row_past none = {};
     bool old = false;
     struct row_past *past = past_at(rows, place.number, &old);
     past = past != NULL ? past : &none;

@@ -176,8 +176,8 @@ static bool may_be_blanks(const struct metric_table *table, const struct waiting
 static void
 find_names(struct metric_table *table, struct str row, struct metric_names *names)
 {
-    struct table_fit best = { 0 };
-    struct str line = { 0 };
+    struct table_fit best = {};
+    struct str line = {};
     bool meant = false;
     for (size_t i = table->words.len; i > 0 && !meant; i--) {
         const struct waiting *words = &table->words.ptr[i - 1];
@@ -339,7 +339,7 @@ struct look {
 
 static struct look look_at(struct metric_table *table, struct str line)
 {
-    struct look look = { 0 };
+    struct look look = {};
     struct cell_reader reader = reader_of(line, table->sep, &table->cell);
     struct str cell;
     size_t at = 0;
@@ -348,7 +348,7 @@ static struct look look_at(struct metric_table *table, struct str line)
         double value = 0;
         enum cell_kind is = cell_parse(cell, &decimal, &value);
         size_t place = at - (table->index ? 1 : 0);
-        struct table_column under = { 0 };
+        struct table_column under = {};
         if (place < table->columns.len) {
             under = table->columns.ptr[place];
         }
@@ -439,6 +439,33 @@ bool metric_table_takes(struct metric_table *table,
     }
     struct look look = look_at(table, line);
     return look.numbers && look.same;
+}
+
+enum row_quotes metric_table_quotes(struct metric_table *table, struct str row)
+{
+    if (str_chr(row, '"') == row.len || (!table->named && table->words.len == 0)) {
+        return QUOTES_CLOSED;
+    }
+    char sep = table->sep;
+    if (!table->named) {
+        struct str header = text_of(&table->words.ptr[table->words.len - 1]);
+        size_t at = 0;
+        while (at < SEPARATORS_LEN - 1
+               && str_chr(header, table_separators[at]) == header.len) {
+            at++;
+        }
+        sep = table_separators[at];
+    }
+    struct cell_reader reader = reader_of(row, sep, &table->cell);
+    enum row_quotes quotes = QUOTES_CLOSED;
+    while (sep != SEP_BLANKS && quotes == QUOTES_CLOSED && !reader.row_ends) {
+        bool is_open =
+            cell_reader_next(&reader, nullptr) != ERR_OK || reader.open_quote;
+        bool is_stray = reader.stray_quote || (reader.row_ends && reader.at < row.len);
+        quotes = is_open ? QUOTES_OPEN : is_stray ? QUOTES_STRAY : QUOTES_CLOSED;
+    }
+    table->cell = reader.cell;
+    return quotes;
 }
 
 void metric_table_rewind(struct metric_table *table)

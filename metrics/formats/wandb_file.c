@@ -10,6 +10,8 @@
  * no blocks, so that several processes can append to it without a lock. */
 #include "metrics/formats/formats.h"
 
+#include <zlib.h>
+
 #include "base/base.h"
 #include "base/json.h"
 #include "base/loose_json.h"
@@ -164,7 +166,7 @@ static void read_items(const struct wandb_file *file,
                        size_t len,
                        const struct metric_sink *sink)
 {
-    struct map_str media = { 0 };
+    struct map_str media = {};
     find_media(items, len, &media);
     for (size_t i = 0; i < len; i++) {
         AUTO_STRBUF struct strbuf path = STRBUF_INIT(LINE_BYTES_MAX);
@@ -221,7 +223,7 @@ static void read_config(const struct wandb_file *file,
                         const struct metric_sink *sink)
 {
     for (int pass = 0; pass < 2; pass++) {
-        AUTO_VEC item_list items = { 0 };
+        AUTO_VEC item_list items = {};
         for (size_t i = 0; i < config->n_item; i++) {
             struct str key = bytes_str(config->item[i]->key);
             if ((str_contains(key, ".") || str_contains(key, "-")) == (pass == 0)) {
@@ -275,17 +277,6 @@ static void read_record(struct wandb_file *file, const struct metric_sink *sink)
 
 /* ---- chunks ---- */
 
-/* CRC-32 as in zlib. */
-static uint32_t crc32_ieee(const uint8_t *bytes, size_t len)
-{
-    static const uint32_t table[16] = {
-        0x00000000, 0x1db71064, 0x3b6e20c8, 0x26d930ac, 0x76dc4190, 0x6b6b51f4,
-        0x4db26158, 0x5005713c, 0xedb88320, 0xf00f9344, 0xd6d6a3e8, 0xcb61b38c,
-        0x9b64c2b0, 0x86d3d2d4, 0xa00ae278, 0xbdbdf21c,
-    };
-    return crc_compute(table, bytes, len);
-}
-
 /* False: it is damaged. */
 static bool read_chunk(struct wandb_file *file, const struct metric_sink *sink)
 {
@@ -294,8 +285,8 @@ static bool read_chunk(struct wandb_file *file, const struct metric_sink *sink)
     const uint8_t *type = chunk + HEADER_BYTES - 1;
     bool starts = *type == CHUNK_FULL || *type == CHUNK_FIRST;
     bool ends = *type == CHUNK_FULL || *type == CHUNK_LAST;
-    if (little_endian_get(chunk, 4) != crc32_ieee(type, 1 + len) || *type < CHUNK_FULL
-        || *type > CHUNK_LAST || starts == file->in_record
+    if (little_endian_get(chunk, 4) != crc32(0, type, (uInt)(1 + len))
+        || *type < CHUNK_FULL || *type > CHUNK_LAST || starts == file->in_record
         || file->record.len + len > WANDB_RECORD_BYTES_MAX) {
         return false;
     }

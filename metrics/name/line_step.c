@@ -144,12 +144,12 @@ take_scaled(struct line_scan *scan, struct str text, size_t begin, size_t rank)
 /* Reads the number after a step's name, which ends at `at`. */
 static void take_step(struct line_scan *scan, struct str text, size_t at, size_t rank)
 {
-    at = scan->names->legacy ? at : skip_phase(text, at, rank);
+    at = skip_phase(text, at, rank);
     while (at < text.len && strchr(" \t[(#:", text.ptr[at]) != NULL) {
         at++;
     }
     size_t value = at + (str_at(text, at) == '=' ? 1u : 0u);
-    if (!scan->names->legacy && take_scaled(scan, text, value, rank)) {
+    if (take_scaled(scan, text, value, rank)) {
         return;
     }
     size_t begin = at;

@@ -3,8 +3,7 @@
  *
  * Words before a name become part of it when they qualify it ("val loss") or when the
  * line has the name twice. A name that matches one in the sweep file becomes a series
- * of that metric (state/series.h). Sweeps from before SWEEP_RULES 4 use resolve_name
- * instead, so that their new trials stay comparable with the old ones. */
+ * of that metric (state/series.h). */
 #include "metrics/name/name.h"
 
 #include <strings.h>
@@ -135,24 +134,6 @@ disambiguate(struct metric_names *names, size_t at, struct heading *heading)
 /* ---- names of the sweep file ------------------------------------------------------
  */
 
-/* Once a name is printed exactly as in the sweep file, no variant of it matches. */
-static void find_exact(struct metric_names *names)
-{
-    for (size_t w = 0; w < names->wanted.len; w++) {
-        struct wanted_name *wanted = &names->wanted.ptr[w];
-        for (size_t i = 0; i < names->pairs.len && wanted->qualifier < QUALIFIER_EXACT;
-             i++) {
-            const struct metric_pair *pair = &names->pairs.ptr[i];
-            size_t heading = 0;
-            if (str_eq(pair->name, wanted->name)
-                && pair_qualifier(pair, &heading) == QUALIFIER_NONE) {
-                wanted->qualifier = QUALIFIER_EXACT;
-                names->meant++;
-            }
-        }
-    }
-}
-
 /* It is the name as the sweep file has it. */
 static bool is_wanted_entry(const struct metric_names *names, struct str name)
 {
@@ -188,22 +169,6 @@ static enum qualifier match_rank(const struct candidate *candidate, struct str w
     return len > pair->name.len ? QUALIFIER_AGGREGATE : candidate->qualifier;
 }
 
-/* The matching wanted name, or else the pair's own. */
-static struct str resolve_name(struct metric_names *names,
-                               const struct candidate *candidate)
-{
-    for (size_t w = 0; w < names->wanted.len; w++) {
-        struct wanted_name *wanted = &names->wanted.ptr[w];
-        enum qualifier qualifier = match_rank(candidate, wanted->name);
-        if (qualifier != QUALIFIER_UNSEEN && qualifier >= wanted->qualifier) {
-            names->meant += qualifier > wanted->qualifier ? 1u : 0u;
-            wanted->qualifier = qualifier;
-            return wanted->name;
-        }
-    }
-    return candidate->name;
-}
-
 /* The pair with its own name on a free-form line. */
 static struct candidate
 candidate_of(struct metric_names *names, size_t at, struct heading *heading)
@@ -222,6 +187,18 @@ candidate_of(struct metric_names *names, size_t at, struct heading *heading)
                                 str_sub(before, before.len - words, words), pair->name);
     }
     return candidate;
+}
+
+/* A reciprocal rank is no rank. Series keep the last word, because sweep files have
+ * their full names. */
+static void join_compound(const struct metric_names *names, struct metric_pair *pair)
+{
+    struct str both =
+        str_eq_nocase_c(pair->name, "rank") ? with_words(pair, 1) : pair->name;
+    if (str_eq_nocase_c(both, "reciprocal rank") && !metric_is_wanted(names, pair)) {
+        pair->before.len -= both.len - pair->name.len;
+        pair->name = both;
+    }
 }
 
 /* ---- suffixes in parentheses ---- */
@@ -285,16 +262,14 @@ learn(struct line_scan *scan, const struct metric_pair *pair, struct shape_slot 
         pair->owned == NULL && !pair->unclear && !has_own_numbers(with_suffix(pair))
         && (slot.kind == SLOT_STEP || slot.entry != NULL || slot.series != NULL);
     slot.syntax = pair->syntax;
-    shape_add(scan->names, fixed ? pair->number : (struct str){ 0 }, slot);
+    shape_add(scan->names, fixed ? pair->number : (struct str){}, slot);
 }
 
 /* global_step and the like are also metrics, which a shape's slot cannot express. */
 static void take_fallback_step(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
-    for (size_t i = 0; !names->ignores_global_step && i < names->pairs.len
-                       && scan->step_rank == STEP_NONE;
-         i++) {
+    for (size_t i = 0; i < names->pairs.len && scan->step_rank == STEP_NONE; i++) {
         const struct metric_pair *pair = &names->pairs.ptr[i];
         int64_t step = 0;
         if (metric_step_rank(pair->name) == STEP_NONE && metric_is_step(pair->name)
@@ -364,8 +339,8 @@ static void take_value(struct line_scan *scan,
 {
     struct metric_names *names = scan->names;
     const struct metric_pair *pair = candidate->pair;
-    struct str name = names->legacy ? resolve_name(names, candidate) : candidate->name;
-    struct series *series = names->legacy ? NULL : observe(scan, candidate, seen);
+    struct str name = candidate->name;
+    struct series *series = observe(scan, candidate, seen);
     if (series == NULL && !pair->unreadable
         && (!pair->unclear || is_wanted_entry(names, name))) {
         scan_point(scan, name, pair->value);
@@ -393,17 +368,15 @@ static uint32_t layout_of(const struct metric_names *names)
 void name_pairs(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
-    struct heading heading = { 0 };
+    struct heading heading = {};
     struct observation seen = { .batch = -1 };
     if (!names->pairs.ptr[0].in_row) {
         pair_rename_from_sentence(&names->pairs.ptr[0]);
     }
-    for (size_t i = 1; i < names->pairs.len && !names->legacy; i++) {
+    for (size_t i = 1; i < names->pairs.len; i++) {
         pair_skip_verb(&names->pairs.ptr[i]);
     }
-    if (names->legacy) {
-        find_exact(names);
-    } else if (scan->line.len > 0) {
+    if (scan->line.len > 0) {
         seen.layout = names->learned.layout = layout_of(names);
         if (str_chr(scan->line, '(') < scan->line.len) {
             keep_suffixes(names);
@@ -416,12 +389,16 @@ void name_pairs(struct line_scan *scan)
         if (rank < STEP_NONE && !pair->unreadable && !pair_is_duration(scan, pair)) {
             take_step(scan, pair, rank);
         } else {
+            join_compound(names, &names->pairs.ptr[i]);
             struct candidate candidate = candidate_of(names, i, &heading);
             take_value(scan, &candidate, seen);
         }
     }
-    if (scan->step_rank == STEP_NONE && !names->pairs.ptr[0].in_row) {
-        step_before(scan, names->pairs.ptr[0].before);
+    const struct metric_pair *first = &names->pairs.ptr[0];
+    if (scan->step_rank == STEP_NONE && !first->in_row) {
+        step_before(scan, first->step_follows ? str_head(
+                              scan->line, (size_t)(first->digits.ptr - scan->line.ptr))
+                                              : first->before);
     }
     take_fallback_step(scan);
     scan_accumulate_step(scan);
@@ -432,9 +409,6 @@ void name_preset_pairs(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
     names->learning = false;
-    if (names->legacy) {
-        find_exact(names);
-    }
     for (size_t i = 0; i < names->pairs.len; i++) {
         const struct metric_pair *pair = &names->pairs.ptr[i];
         size_t words = 0;

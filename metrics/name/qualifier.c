@@ -139,7 +139,7 @@ void pair_rename_from_sentence(struct metric_pair *pair)
         || !ascii_is_blank(text.ptr[text.len - 1])) {
         return;
     }
-    struct str last = { 0 };
+    struct str last = {};
     for (size_t at = 0; at < text.len;) {
         size_t begin = at;
         while (at < text.len && !ascii_is_blank(text.ptr[at])) {

@@ -44,7 +44,7 @@ static bool is_number_word(struct str line, size_t at)
             return false;
         }
     }
-    return !ascii_starts_name(line.ptr[at]);
+    return !ascii_starts_name(line.ptr[at]) && line.ptr[at] != '@';
 }
 
 /* The number at `at` was none, but with other digits it might be: "loss=12,34.5". Of

@@ -26,11 +26,27 @@ static struct str text_after(struct str text, struct str part)
     return str_sub(text, (size_t)(part.ptr - text.ptr) + part.len, SIZE_MAX);
 }
 
+static size_t prefix_len(struct str word)
+{
+    size_t len = word.len > 0 && strchr("kKMGT", word.ptr[0]) != nullptr ? 1 : 0;
+    return len + (len > 0 && str_at(word, 1) == 'i' ? 1 : 0);
+}
+
+/* `word` is a size. */
+static double prefix_factor(struct str word)
+{
+    static const char powers[] = "kmgt";
+    size_t len = prefix_len(word);
+    return len == 0
+               ? 1
+               : pow(len == 2 ? 1024 : 1000,
+                     (double)(strchr(powers, ascii_lower(word.ptr[0])) - powers + 1));
+}
+
 static bool is_size(struct str word)
 {
     static const char *const bases[] = { "b", "bps", "bit", "bits", "byte", "bytes" };
-    size_t prefix = word.len > 0 && strchr("kKMGT", word.ptr[0]) != NULL ? 1 : 0;
-    prefix += prefix > 0 && str_at(word, 1) == 'i' ? 1 : 0;
+    size_t prefix = prefix_len(word);
     bool found = false;
     for (size_t i = 0; i < ARRAY_LEN(bases); i++) {
         found |= str_eq_nocase_c(str_sub(word, prefix, SIZE_MAX), bases[i]);
@@ -57,7 +73,10 @@ void unit_note(struct metric_names *names,
     const struct wanted_name *found = is_unit ? wanted_find(names, pair) : NULL;
     if (found != NULL) {
         struct wanted_name *wanted = &names->wanted.ptr[found - names->wanted.ptr];
-        /* "1 byte" and "2 bytes" have the same unit, unlike "m" and "ms". */
+        unit = str_starts(unit, STR_LIT("byte")) || str_starts(unit, STR_LIT("Byte"))
+                   ? STR_LIT("B")
+                   : unit;
+        /* "1 bit" and "2 bits" have the same unit, unlike "m" and "ms". */
         bool is_plural = unit.len > 3 && str_ends(unit, STR_LIT("s"))
                          && !str_ends(unit, STR_LIT("bps"));
         unit.len -= is_plural ? 1 : 0;
@@ -66,6 +85,23 @@ void unit_note(struct metric_names *names,
                        is_rate ? "/s" : "");
         names->learning = false;
     }
+}
+
+/* Returns the text from the unit without its prefix on. Bits stay bits. */
+static struct str convert_size(const struct metric_names *names,
+                               struct metric_pair *pair,
+                               struct str after)
+{
+    struct str unit = first_word(after);
+    char next = unit.len > 0 ? str_at(text_after(after, unit), 0) : '=';
+    const struct wanted_name *wanted = next != '=' && next != ':' && is_size(unit)
+                                           ? wanted_find(names, pair)
+                                           : nullptr;
+    if (wanted == nullptr || (wanted->use & USE_BYTES) == 0) {
+        return after;
+    }
+    pair->value *= prefix_factor(unit);
+    return text_after(after, str_head(unit, prefix_len(unit)));
 }
 
 void units_read(struct line_scan *scan)
@@ -83,7 +119,7 @@ void units_read(struct line_scan *scan)
                 seconds > 1 ? pair->value * seconds : pair->value / round(1 / seconds);
             after = STR_LIT("s");
         }
-        unit_note(names, pair, after);
+        unit_note(names, pair, convert_size(names, pair, after));
     }
 }
 

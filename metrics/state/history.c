@@ -28,7 +28,7 @@ static bool has_first_steps(const struct name_entry *entry)
 bool metric_names_take_change(struct metric_names *names)
 {
     bool changed = names->state_changed;
-    for (size_t w = 0; names->follows_steps && w < names->wanted.len; w++) {
+    for (size_t w = 0; w < names->wanted.len; w++) {
         struct wanted_name *wanted = &names->wanted.ptr[w];
         changed |= wanted->has_first_steps != has_first_steps(wanted->entry);
         wanted->has_first_steps = has_first_steps(wanted->entry);
@@ -88,7 +88,7 @@ static void save_first_steps(const struct metric_names *names,
 {
     const struct name_entry *entry = wanted->entry;
     const struct first_steps *first = names->resumed ? &wanted->began : &entry->first;
-    if (names->follows_steps && first->len == 2 && !entry->counted) {
+    if (first->len == 2 && !entry->counted) {
         put_member(state, "first", entry->text, json_integer(first->steps[0]));
         put_member(state, "second", entry->text, json_integer(first->steps[1]));
     }
@@ -190,7 +190,6 @@ void metric_names_resume(struct metric_names *names, struct str state)
     const json_t *steps = json_object_get(saved, "steps");
     names->state_changed = true; /* the saved counts are about to be outdated */
     names->resumed = true;
-    names->anchors_steps = true;
     names->counts_lost = !json_is_true(json_object_get(saved, "ended"));
     names->fractions =
         (unsigned)natural(saved, "fractions", 2 * FRACTIONAL_PATTERN - 1);
@@ -267,6 +266,11 @@ static const char *resume_doubt(const struct wanted_name *wanted)
             return "has training values from before the trial resumed, and the result "
                    "may be one of them. Use the name of the validation series as the "
                    "metric in the sweep file";
+        }
+        if (choice->chosen != NULL && choice->chosen->is_fold_mean
+            && choice->chosen->folds.len > 1) {
+            return "is the mean over only the folds that were printed after the trial "
+                   "resumed. Print the mean over all folds at the end";
         }
     }
     if ((wanted->use & USE_PRUNED) != 0 && wanted->entry->counted

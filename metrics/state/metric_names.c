@@ -153,7 +153,7 @@ bool metric_names_counted(const struct metric_names *names, const char *name)
     const struct name_entry *entry = map_str_get(&names->entries, str_from(name));
     bool shifted =
         names->epoch.before > 0 || names->clock.before > 0 || names->clock.went_back;
-    return entry != NULL && (entry->counted || (shifted && !names->legacy));
+    return entry != NULL && (entry->counted || shifted);
 }
 
 bool metric_name_is_valid(struct str name)
@@ -261,7 +261,7 @@ bool metric_names_point(struct metric_names *names,
     entry->counted |= step == NULL;
     name_entry_count(entry, point_out);
     if (step != NULL) {
-        name_entry_anchor(names, entry);
+        name_entry_anchor(entry);
     }
     return true;
 }

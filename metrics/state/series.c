@@ -10,6 +10,7 @@ void series_choice_fini(struct series_choice *choice)
         mem_free(series->full_name);
         mem_free(series->example);
         mem_free(series->skipped_line);
+        vec_fini(&series->folds);
         mem_free(series);
     }
     vec_fini(&choice->all);
@@ -80,4 +81,51 @@ bool series_is_used(const struct series *series)
            || (chosen != NULL && series->order > chosen->order
                && (series->count <= 1 || repeats)
                && series_compare(series, chosen) == 0);
+}
+
+/* The best value is one that was reported before the validation curve began. */
+static bool has_training_result(const struct series_choice *choice)
+{
+    const struct series *chosen = choice->chosen;
+    unsigned use = choice->wanted->use;
+    bool found = false;
+    for (size_t i = 0; i < choice->all.len && chosen->count > 1; i++) {
+        const struct series *series = choice->all.ptr[i];
+        found |= series->traits.phase <= DATA_PHASE_TRAIN
+                 && (((use & USE_LEAST) != 0 && series->least < chosen->least)
+                     || ((use & USE_MOST) != 0 && series->most > chosen->most));
+    }
+    return found;
+}
+
+static enum data_phase phase_in_use(const struct series_choice *choice)
+{
+    const struct series *chosen = choice->chosen;
+    if (chosen == NULL || !series_is_used(chosen)) {
+        return choice->resumed_training ? DATA_PHASE_TRAIN : DATA_PHASE_NONE;
+    }
+    if (chosen->traits.phase != DATA_PHASE_NONE) {
+        return has_training_result(choice) ? DATA_PHASE_TRAIN : chosen->traits.phase;
+    }
+    bool trains = chosen->traits.training || chosen->stepped;
+    for (size_t i = 0; i < choice->all.len; i++) {
+        trains &= choice->all.ptr[i]->traits.phase <= DATA_PHASE_TRAIN;
+    }
+    return trains ? DATA_PHASE_TRAIN : DATA_PHASE_NONE;
+}
+
+enum data_phase metric_names_phase(const struct metric_names *names, const char *metric)
+{
+    for (size_t w = 0; w < names->wanted.len; w++) {
+        const struct wanted_name *wanted = &names->wanted.ptr[w];
+        bool is_other_case = wanted->entry->count == 0
+                             && wanted->choices[ORIGIN_OUTPUT].least_score == 0;
+        if (str_eq(wanted->name, str_from(metric))
+            && wanted->phase == DATA_PHASE_NONE) {
+            return phase_in_use(&wanted->choices[wanted->entry->in_file ? ORIGIN_FILES
+                                                 : is_other_case ? ORIGIN_OTHER_CASE
+                                                                 : ORIGIN_OUTPUT]);
+        }
+    }
+    return DATA_PHASE_NONE;
 }

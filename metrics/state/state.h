@@ -77,6 +77,14 @@ bool metric_folds_add(struct metric_folds *folds,
                       int64_t step,
                       double *value);
 
+struct line_scan;
+struct series;
+
+/* The value that a point of the series gets on this line: the mean over the folds so
+ * far if the line names a fold and the sweep asks for that, and else `value`. */
+double
+series_fold_mean(struct series *series, const struct line_scan *scan, double value);
+
 /* ---- metric_names.c: the metric names of an attempt, with their counts and limits. */
 
 struct metric_names *metric_names_create(void) MUST_USE;
@@ -88,8 +96,11 @@ enum metric_use {
     USE_LEAST = 1u << 0, /* its least value is a result */
     USE_MOST = 1u << 1,
     USE_PRUNED = 1u << 2,
-    USE_RESUMED = 1u << 3, /* trials have checkpoints */
-    USE_SECONDS = 1u << 4  /* a duration is converted to seconds */
+    USE_RESUMED = 1u << 3,   /* trials have checkpoints */
+    USE_SECONDS = 1u << 4,   /* a duration is converted to seconds */
+    USE_BYTES = 1u << 5,     /* a size or its rate loses its prefix */
+    USE_FOLD_MEAN = 1u << 6, /* a fold's value is averaged with the earlier ones */
+    USE_MEAN = 1u << 7       /* the mean of its last values is a result */
 };
 /* The same with its uses, which add up. Call it before the first line. */
 void metric_names_use(struct metric_names *names, const char *name, unsigned use);
@@ -202,6 +213,12 @@ enum series_doubt {
     DOUBT_PARENTHESES = 1u << 3 /* a second number of unknown meaning follows */
 };
 
+/* The last value of a fold. */
+struct printed_fold {
+    int64_t number;
+    double value;
+};
+
 struct series {
     struct series_choice *choice;
     size_t order; /* of first appearance */
@@ -225,6 +242,8 @@ struct series {
     unsigned doubts;    /* enum series_doubt */
     uint64_t emitted;   /* points that went to the target … */
     double least, most; /* … and their range */
+    VEC(struct printed_fold) folds;
+    bool is_fold_mean; /* its last point is their mean */
 };
 
 /* A point whose name is not decided yet. */
@@ -282,6 +301,11 @@ int series_score(const struct series *series);
 int series_compare(const struct series *a, const struct series *b);
 /* Whether its points go to the metric of the sweep file. */
 bool series_is_used(const struct series *series);
+/* The phase of the series that gives the result of a metric of the sweep file. A curve
+ * that names no phase is of the training, unless the attempt has held-out values too.
+ */
+enum data_phase metric_names_phase(const struct metric_names *names,
+                                   const char *metric);
 
 /* ---- history.c: what the parser of one attempt knows from other attempts: from
  * earlier ones of its trial, and from the sweep's other trials on this agent. */
@@ -425,6 +449,7 @@ struct metric_pair {
     bool running;      /* the value is a running mean */
     bool has_second;   /* another number follows in parentheses or after a slash */
     bool is_count;     /* the 470 of "470/1000" */
+    bool step_follows; /* "loss at step 3: 0.5" */
     bool unreadable;   /* it should have a value, but that could not be parsed */
 };
 
@@ -454,8 +479,6 @@ struct wanted_name {
     struct first_steps began; /* of the earlier attempts */
     bool has_first_steps;     /* as of metric_names_take_change */
     int64_t anchor;           /* as of metric_names_take_advance */
-    enum qualifier
-        qualifier; /* legacy: the best printed so far; worse ones no longer match */
     /* Points of a name that differs only in case ("Loss"). They count at exit if
      * nothing else was found, since some programs use "Loss" and "loss" for different
      * things. */
@@ -494,14 +517,9 @@ struct mean_check {
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist */
 struct metric_names {
     struct mean_check mean_check;
-    bool
-        legacy; /* the sweep began before SWEEP_RULES 4, so series are not told apart */
     bool splits_epochs; /* fractional epochs are steps, see epoch_steps.c */
     bool files_first;   /* see emit/files_first.c */
     VEC(struct agent_point) waiting; /* printed, but a file may have them too */
-    bool ignores_global_step;        /* in lines, as before SWEEP_RULES 5 */
-    bool follows_steps;              /* since SWEEP_RULES 10 */
-    bool anchors_steps;              /* since SWEEP_RULES 11, and in resumed attempts */
     int64_t anchors_ms;              /* when metric_names_take_advance was last true */
     int64_t closing_step;            /* see metric_names_take_closing_epoch; 0: none */
     bool resumed;                    /* it was given the files of an earlier attempt */
@@ -516,6 +534,7 @@ struct metric_names {
     bool has_queued;                  /* some choice's queue may have points */
     bool prints_means;                /* see name/running_mean.c */
     enum data_phase section;          /* of the heading above the line */
+    bool is_below_heading;            /* directly */
     bool has_training_heading;
     struct strbuf series_name;
     struct printed_table table;
@@ -586,10 +605,9 @@ static inline int64_t name_entry_next_step(const struct name_entry *entry)
 /* After a point with the program's own step. A final evaluation without one belongs to
  * that step: a count would be lower after a resume, and replace the curve from there.
  */
-static inline void name_entry_anchor(const struct metric_names *names,
-                                     struct name_entry *entry)
+static inline void name_entry_anchor(struct name_entry *entry)
 {
-    if (names->anchors_steps && entry->last_step <= INT64_MAX / 2) {
+    if (entry->last_step <= INT64_MAX / 2) {
         entry->anchor = entry->last_step;
     }
 }

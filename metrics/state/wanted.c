@@ -95,7 +95,7 @@ const struct wanted_name *wanted_find(const struct metric_names *names,
     for (size_t w = 0; w < names->wanted.len; w++) {
         const struct wanted_name *wanted = &names->wanted.ptr[w];
         if (wanted_suffix_len(pair_with_prefix(pair), wanted->name) >= pair->name.len
-            || (!names->legacy && wanted_has_base(wanted, pair))) {
+            || wanted_has_base(wanted, pair)) {
             return wanted;
         }
     }

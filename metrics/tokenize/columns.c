@@ -7,6 +7,7 @@
 #include "metrics/tokenize/tokenize.h"
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 
 /* Longer lines are no headers. */
 #define HEADER_BYTES_MAX 1000u
@@ -99,11 +100,11 @@ static bool starts_number(char c)
 
 static bool read_cell(struct metric_names *names, struct str cell, double *out)
 {
-    struct number number = { 0 };
-    while (!names->legacy && str_at(cell, 0) == '*') { /* marks the best value */
+    struct number number = {};
+    while (str_at(cell, 0) == '*') { /* marks the best value */
         cell = str_sub(cell, 1, cell.len);
     }
-    while (!names->legacy && cell.len > 0 && cell.ptr[cell.len - 1] == '*') {
+    while (cell.len > 0 && cell.ptr[cell.len - 1] == '*') {
         cell.len--;
     }
     if (metric_number(cell, &names->decimal, &number) != NUMBER_READ) {
@@ -215,7 +216,7 @@ static ptrdiff_t offset_of(const struct row *row, struct str cell, struct str na
     ptrdiff_t shift = (cell.ptr - row->text.ptr) - (name.ptr - row->header.ptr);
     ptrdiff_t right = shift - (ptrdiff_t)name.len;
     ptrdiff_t left = -shift - (ptrdiff_t)cell.len;
-    return right > left ? right : left;
+    return MAX_OF(right, left);
 }
 
 /* Gives each column the number below its name, whatever else the row has or lacks.
@@ -280,9 +281,6 @@ static bool match_columns(struct metric_names *names, struct row *row)
 {
     struct cells *cells = &row->cells;
     size_t len = row->columns.len;
-    if (names->legacy) {
-        return len == cells->len || len + 1 == cells->len;
-    }
     struct cells phrases; /* "No log", "1m 2s" */
     split(row->text, 2, &phrases);
     bool has_phrases = phrases.len > 1 && phrases.len < cells->len
@@ -313,7 +311,7 @@ static bool match_columns(struct metric_names *names, struct row *row)
 static bool match_row(struct metric_names *names, struct row *row, bool by_position)
 {
     split(row->text, 1, &row->cells);
-    if (!names->legacy && match_bars(names, row)) {
+    if (match_bars(names, row)) {
         return row->columns.len > 0;
     }
     for (size_t blanks = 2; blanks > 0; blanks--) {
@@ -368,7 +366,7 @@ take_row(struct line_scan *scan, struct str header, struct str text, bool by_pos
     }
     take_cells(scan, &row.columns, &row.cells);
     struct printed_table *table = &names->table;
-    if (!names->legacy && row.cells.at[0].len > 0
+    if (row.cells.at[0].len > 0
         && read_cell(names, row.cells.at[0], &table->first_cell)) {
         table->stepped = stepped;
         table->width = text.len;
@@ -513,19 +511,19 @@ void tokenize_columns(struct line_scan *scan, struct str line)
 {
     struct metric_names *names = scan->names;
     struct str text = str_trim(line);
-    size_t first = names->legacy ? 0 : skip_gap(text, 0);
+    size_t first = skip_gap(text, 0);
     if (text.len == 0 || is_rule(text)) {
         return;
     }
     if (starts_number(str_at(text, first))) {
         if ((names->header.len > 0 || names->table.header.len > 0)
-            && !take_numbered_row(scan, names->legacy ? line : without_bar(line))) {
+            && !take_numbered_row(scan, without_bar(line))) {
             strbuf_reset(&names->header);
         }
         return;
     }
     if (names->wanted.len > 0 && names->header.len > 0 && names->pairs.len == 0
-        && !names->legacy && ends_with_cell(text) && take_labelled_row(scan, line)) {
+        && ends_with_cell(text) && take_labelled_row(scan, line)) {
         return;
     }
     strbuf_reset(&names->header);

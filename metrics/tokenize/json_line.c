@@ -105,7 +105,7 @@ static bool json_value(struct json_scan *json,
     if (quoted ? !json_string(json, &word) : !json_word(json, &word)) {
         return false;
     }
-    struct number number = { 0 };
+    struct number number = {};
     char decimal = '.';
     if (metric_number(word, &decimal, &number) == NUMBER_READ
         && number.len == word.len) {
@@ -149,7 +149,7 @@ bool tokenize_json(struct line_scan *scan, struct str line)
         struct str key;
         double value = 0;
         bool is_number = false;
-        struct str number = { 0 };
+        struct str number = {};
         if (!json_string(&json, &key) || !json_take(&json, ':')
             || !json_value(&json, &is_number, &value, &number)) {
             return false;

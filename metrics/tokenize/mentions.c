@@ -53,7 +53,7 @@ take_mention(struct line_scan *scan, struct str line, size_t begin, size_t end)
         return;
     }
     names->learning = false; /* other digits could give another result */
-    struct number number = { 0 };
+    struct number number = {};
     struct str rest = str_sub(line, at, line.len);
     struct metric_pair pair = { .name = str_sub(line, begin, end - begin),
                                 .before = str_sub(line, 0, begin),

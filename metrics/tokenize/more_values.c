@@ -3,6 +3,7 @@
  * "Accuracy: 470/1000", "loss: 0.6 -> 0.4". Pure. */
 #include "metrics/tokenize/internal.h"
 
+#include "base/minmax.h"
 #include "metrics/tokenize/tokenize.h"
 
 /* One value each for training, validation and test. */
@@ -22,7 +23,7 @@ static bool next_value(struct line_scan *scan, struct str *digits, double *value
     }
     at += str_at(line, at + 1) == ' ' ? 2u : 1u;
     scan->names->learning = false;
-    struct number number = { 0 };
+    struct number number = {};
     if (metric_number(str_sub(line, at, line.len), &scan->names->decimal, &number)
         != NUMBER_READ) {
         return false;
@@ -91,7 +92,7 @@ take_change(struct line_scan *scan, struct metric_pair *pair, struct str rest)
             continue;
         }
         struct str after = str_trim(str_sub(rest, strlen(arrows[i]), rest.len));
-        struct number number = { 0 };
+        struct number number = {};
         scan->names->learning = false;
         if (metric_number(after, &scan->names->decimal, &number) == NUMBER_READ) {
             pair->value = number.value;
@@ -102,7 +103,7 @@ take_change(struct line_scan *scan, struct metric_pair *pair, struct str rest)
 void tokenize_more_values(struct line_scan *scan)
 {
     struct metric_names *names = scan->names;
-    size_t len = names->pairs.len < PAIRS_MAX ? names->pairs.len : PAIRS_MAX;
+    size_t len = MIN_OF(names->pairs.len, PAIRS_MAX);
     for (size_t i = 0; i < len; i++) {
         struct metric_pair *pair = &names->pairs.ptr[i];
         if (pair->digits.len == 0 || pair->unreadable) {

@@ -8,6 +8,7 @@
 #include <math.h>
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 #include "metrics/tokenize/tokenize.h"
 
 /* A name in quotes or a parenthesis behind it is looked for so far. */
@@ -19,6 +20,7 @@ struct place {
     size_t begin, end; /* of the name */
     size_t suffix_len; /* of " (L)" after it */
     bool quoted;
+    bool step_follows;
 };
 
 static size_t skip_blanks(struct str line, size_t at)
@@ -98,6 +100,13 @@ static bool quoted_before(struct place *place, size_t end)
     return at == 1 || strchr(" \t{,[(", line.ptr[at - 2]) != NULL;
 }
 
+/* Whether the " @10" of "Hits @10" starts at `at`. */
+static bool is_cutoff(struct str line, size_t at)
+{
+    return str_starts(str_sub(line, at, line.len), STR_LIT(" @"))
+           && ascii_is_digit(str_at(line, at + 2));
+}
+
 /* The name that ends before `sep`. */
 static bool name_before(struct place *place, size_t sep)
 {
@@ -119,7 +128,9 @@ static bool name_before(struct place *place, size_t sep)
         end = name_end;
         begin = joined ? begin : end;
     }
-    while (begin > 0 && metric_is_name_char(line.ptr[begin - 1])) {
+    while (
+        begin > 0
+        && (metric_is_name_char(line.ptr[begin - 1]) || is_cutoff(line, begin - 1))) {
         begin--;
         if ((unsigned char)line.ptr[begin] >= 0x80) {
             place->quoted = true; /* for a moment: it is not all ASCII */
@@ -133,6 +144,49 @@ static bool name_before(struct place *place, size_t sep)
            && (begin == 0 || (unsigned char)line.ptr[begin - 1] >= 0x80
                || ascii_is_blank(line.ptr[begin - 1])
                || strchr(",;:|([]{<>*\"'", line.ptr[begin - 1]) != NULL);
+}
+
+/* The word before the blanks that end at *end, which moves to its start. */
+static struct str word_before(struct str line, size_t *end)
+{
+    size_t word_end = skip_blanks_back(line, *end);
+    size_t begin = word_end;
+    while (begin > 0 && word_end < *end && metric_is_name_char(line.ptr[begin - 1])) {
+        begin--;
+    }
+    *end = begin;
+    return str_sub(line, begin, word_end - begin);
+}
+
+static bool is_link(struct str word)
+{
+    static const char *const links[] = { "at", "after", "for", "in",
+                                         "on", "of",    "the", "end" };
+    for (size_t i = 0; i < ARRAY_LEN(links); i++) {
+        if (str_eq_nocase_c(word, links[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Where the "at step 75" or "for fold 2" before `sep` begins; `sep`: there is none. */
+static size_t position_before(struct str line, size_t sep)
+{
+    size_t end = skip_blanks_back(line, sep);
+    size_t at = end;
+    while (at > 0 && strchr("0123456789.,/[]#kM", line.ptr[at - 1]) != NULL) {
+        at--;
+    }
+    struct str counter = at < end ? word_before(line, &at) : STR_LIT("");
+    if (metric_step_rank(counter) == STEP_NONE && !str_eq_nocase_c(counter, "fold")) {
+        return sep;
+    }
+    size_t begin = sep;
+    while (is_link(word_before(line, &at))) {
+        begin = at;
+    }
+    return begin;
 }
 
 /* Of "NAME:NUMBER" without a blank: "train.py:42", "localhost:8080" and "cuda:0" are
@@ -211,7 +265,7 @@ static bool read_number(struct line_scan *scan,
         wrapped++;
     }
     struct str inner = wrapped > 0 ? str_sub(text, wrapped, text.len) : text;
-    struct number number = { 0 };
+    struct number number = {};
     enum number_is is = metric_number(inner, &scan->names->decimal, &number);
     if (is == NUMBER_AMBIGUOUS && metric_step_rank(name) < STEP_NONE) {
         char decimal = '.'; /* steps are whole */
@@ -261,7 +315,8 @@ push(struct line_scan *scan, const struct place *place, const struct behind *is)
         .unclear = is->unclear,
         .digits = is->text,
         .suffix_len = place->suffix_len,
-        .number = is_place_with_digits(place, is->text) ? (struct str){ 0 } : is->text,
+        .step_follows = place->step_follows,
+        .number = is_place_with_digits(place, is->text) ? (struct str){} : is->text,
     };
     if (place->quoted && str_chr(pair.name, '\\') < pair.name.len) {
         pair.owned = metric_json_name(pair.name);
@@ -301,18 +356,23 @@ static bool is_list(struct str line, size_t at)
 static size_t
 take_around(struct line_scan *scan, struct str line, size_t sep, size_t sep_len)
 {
-    if (is_clock(line, sep)) {
+    size_t name_end = position_before(line, sep);
+    if (name_end == sep && is_clock(line, sep)) {
         return sep + 1;
     }
     size_t at = skip_blanks(line, sep + sep_len);
-    struct place place = { .line = line };
-    if (at >= line.len || !may_begin_number(line.ptr[at]) || !name_before(&place, sep)
+    struct place place = { .line = line, .step_follows = name_end < sep };
+    if (at >= line.len || !may_begin_number(line.ptr[at])
+        || !name_before(&place, name_end)
         || (line.ptr[sep] == ':' && at == sep + 1 && is_place(&place, at))) {
         return sep + 1;
     }
     struct behind is;
     struct str name = str_sub(line, place.begin, place.end - place.begin);
     if (str_eq_c(name, "CUDA_LAUNCH_BLOCKING")) { /* PyTorch's hint after an error */
+        return sep + 1;
+    }
+    if (place.step_follows && metric_is_step(name)) { /* its value would be the step */
         return sep + 1;
     }
     bool read = read_number(scan, name, str_sub(line, at, line.len), &is);
@@ -353,7 +413,7 @@ static void take_cell(struct line_scan *scan, struct str line, size_t from, size
         && str_chr(str_sub(line, from, to - from), ':') == to - from
         && str_chr(str_sub(line, from, to - from), '=') == to - from
         && name_before(&place, number) && place.begin >= from
-        && read_number(scan, (struct str){ 0 }, cell, &is)) {
+        && read_number(scan, (struct str){}, cell, &is)) {
         push(scan, &place, &is);
     }
 }
@@ -389,7 +449,7 @@ void tokenize_pairs(struct line_scan *scan, struct str line)
     size_t equals = find_from(line, '=', 0);
     size_t colon = find_from(line, ':', 0);
     while (equals < line.len || colon < line.len) {
-        size_t next = take_around(scan, line, equals < colon ? equals : colon, 1);
+        size_t next = take_around(scan, line, MIN_OF(equals, colon), 1);
         equals = equals < next ? find_from(line, '=', next) : equals;
         colon = colon < next ? find_from(line, ':', next) : colon;
     }

@@ -48,7 +48,7 @@ void tokenize_line(struct line_scan *scan, struct str line)
     } else if (only_steps) {
         tokenize_without_separators(scan, line);
     }
-    if (scan->names->legacy || scan->names->wanted.len == 0) {
+    if (scan->names->wanted.len == 0) {
         return;
     }
     if (scan->printed) {

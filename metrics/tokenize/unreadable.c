@@ -25,7 +25,7 @@ bool looks_numeric(struct str text)
 void push_unreadable(struct line_scan *scan, struct metric_pair pair)
 {
     struct metric_names *names = scan->names;
-    if (!names->legacy && scan->printed && metric_is_wanted(names, &pair)) {
+    if (scan->printed && metric_is_wanted(names, &pair)) {
         names->learning = false;
         pair.unreadable = true;
         /* A drawing may end in the middle of a number. */

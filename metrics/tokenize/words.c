@@ -69,7 +69,7 @@ static bool is_word(struct str token)
 /* Parses a token as a number, optionally followed by a unit and punctuation. */
 static bool is_number(struct line_scan *scan, struct str token, struct metric_pair *out)
 {
-    struct number number = { 0 };
+    struct number number = {};
     bool punctuated = token.len > 0 && strchr(":|", token.ptr[token.len - 1]) != NULL;
     token.len -= punctuated ? 1 : 0; /* "step 250: loss 1.9" */
     if (metric_number(token, &scan->names->decimal, &number) != NUMBER_READ) {
@@ -79,7 +79,7 @@ static bool is_number(struct line_scan *scan, struct str token, struct metric_pa
     out->digits = str_sub(token, 0, number.len);
     out->syntax = SYNTAX_WORD;
     out->number =
-        !punctuated && number_is_word(out->digits) ? out->digits : (struct str){ 0 };
+        !punctuated && number_is_word(out->digits) ? out->digits : (struct str){};
     for (size_t i = number.len; i < token.len; i++) {
         if (token.ptr[i] >= '0' && token.ptr[i] <= '9') {
             return false;
@@ -126,7 +126,7 @@ static bool is_plausible(const struct metric_names *names)
 void tokenize_words(struct line_scan *scan, struct str line)
 {
     size_t signed_len = scan->names->pairs.len; /* with a sign: "Epoch: [3]" */
-    struct str name = { 0 };
+    struct str name = {};
     size_t words = 0; /* since the last number */
     for (size_t at = 0; at < line.len;) {
         struct str token = next_token(line, &at);

@@ -29,6 +29,13 @@ bool file_is_script(const char *path)
     return has_extension(path, ".py .sh .bash .R .r .jl .ipynb");
 }
 
+bool file_is_table(const char *path)
+{
+    return has_extension(path,
+                         ".csv .tsv .jsonl .parquet .arrow .feather .xlsx .npy .npz "
+                         ".hdf5 .tfrecord .libsvm .svm .arff .dat .bin .gz .zip");
+}
+
 bool file_is_text_input(const char *path)
 {
     return has_extension(path, ".txt .prompt .j2 .jinja .jinja2 .tmpl .sql")
@@ -95,6 +102,36 @@ bool file_is_versioned(const char *path, bool is_executable, uint64_t size)
 bool path_is_model(const char *path)
 {
     const char *name = text_base_name(path);
-    return file_role_of(name, false) == ROLE_MODEL
-           || glob_match_any("*.pt *.pth *.pth.tar", name);
+    /* It is asked about each of a trial's files, and most fail this quickly. */
+    bool may_be = has_extension(name, extensions[ROLE_MODEL]) || has_model_name(name)
+                  || str_ends(str_from(name), STR_LIT(".tar"));
+    return may_be
+           && (file_role_of(name, false) == ROLE_MODEL
+               || glob_match_any("*.pt *.pth *.pth.tar", name));
+}
+
+bool path_is_record(const char *path)
+{
+    const char *name = text_base_name(path);
+    return file_role_of(name, false) == ROLE_DATABASE
+           || glob_match_any("*.csv *.tsv *.jsonl *.sqlite*-*", name);
+}
+
+bool path_is_log(const char *path)
+{
+    const char *name = text_base_name(path);
+    enum file_role role = file_role_of(name, false);
+    return role == ROLE_LOG || path_is_record(name)
+           || glob_match_any("*.wandb *.tfevents.* .nfs* log *log*.txt", name)
+           || (role != ROLE_MODEL && path_kind_of(path) == NAME_SHARED);
+}
+
+bool path_is_temporary(const char *path)
+{
+    return glob_match_any(".* *.tmp *.new *.part", text_base_name(path));
+}
+
+bool path_is_later(const char *a, const char *b)
+{
+    return strlen(a) != strlen(b) ? strlen(a) > strlen(b) : strcmp(a, b) > 0;
 }

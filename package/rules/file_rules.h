@@ -24,8 +24,17 @@ enum file_role {
 enum file_role file_role_of(const char *path, bool is_executable);
 /* Also by extensions that data may have, such as .pt. */
 bool path_is_model(const char *path);
+/* It is written all the time. Records are logs in which a program may keep its
+ * progress: tables and databases. */
+bool path_is_log(const char *path);
+bool path_is_record(const char *path);
+bool path_is_temporary(const char *path);
+/* For files of one tick of the clock: step-10 follows step-9. */
+bool path_is_later(const char *a, const char *b);
 /* Code that runs only if something names it. */
 bool file_is_script(const char *path);
+/* A table, an array or an archive. */
+bool file_is_table(const char *path);
 /* A prompt, template or query, if a program reads it. */
 bool file_is_text_input(const char *path);
 /* Code, or a config file. A frozen project's package has these whatever their weight.

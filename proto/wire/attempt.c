@@ -39,6 +39,7 @@ wire_read_log(const Winnow__Log *from, struct msg_log *out, struct err *err)
     X(IF_SET, prefetch)                                                                \
     X(IF_SET, fresh)                                                                   \
     X(IF_SET, may_download)                                                            \
+    X(IF_SET, gpu_level)                                                               \
     X(IF_SET, gap_step)                                                                \
     X(ALWAYS, revision)
 
@@ -144,7 +145,7 @@ enum err_code wire_pack_ack(const struct msg_ack *ack,
 enum err_code
 wire_read_ack(const Winnow__Ack *from, struct msg_ack *out, struct err *err)
 {
-    *out = (struct msg_ack){ 0 };
+    *out = (struct msg_ack){};
     WIRE_READ(ACK_FIELDS, out, from);
     return wire_key_read(from->key, &out->key, err);
 }

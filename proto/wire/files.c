@@ -25,7 +25,7 @@ enum err_code wire_read_blob_get(const Winnow__BlobGet *from,
                                  struct msg_blob_get *out,
                                  struct err *err)
 {
-    *out = (struct msg_blob_get){ 0 };
+    *out = (struct msg_blob_get){};
     WIRE_READ(BLOB_GET_FIELDS, out, from);
     return wire_is_hash(from->hash) && from->offset <= INT64_MAX && from->window != 0
                ? ERR_OK

@@ -26,7 +26,7 @@ static void started_write(Winnow__Started *to, const struct rec_started *from)
 
 static struct rec_started started_read(const Winnow__Started *from)
 {
-    struct rec_started out = { 0 };
+    struct rec_started out = {};
     WIRE_READ(STARTED_FIELDS, &out, from);
     return out;
 }
@@ -211,8 +211,8 @@ static void notes_read(struct wire_memory *memory,
 {
     vec_reset(&memory->notes);
     for (size_t i = 0; i < from->n_notes; i++) {
-        struct rec_note note = { 0 };
-        struct err err = { 0 };
+        struct rec_note note = {};
+        struct err err = {};
         if (note_read(memory, from->notes[i], &note, &err) != ERR_OK) {
             note = (struct rec_note){ .kind = NOTE_TAG,
                                       .name = TAG_REFUSED,
@@ -236,9 +236,12 @@ static void notes_read(struct wire_memory *memory,
     X(IF_SET, unprepared)                                                              \
     X(IF_SET, checkpoint_changed)                                                      \
     X(IF_SET, steps_counted)                                                           \
+    X(IF_SET, validated)                                                               \
+    X(IF_SET, unvalidated)                                                             \
     X(IF_SET, gpu_out_of_memory)                                                       \
     X(IF_SET, gpu_was_busy)                                                            \
     X(IF_SET, gpu_mask)                                                                \
+    X(IF_SET, unsaved_step)                                                            \
     X(IF_SET, whole_job)
 
 static void ended_write(Winnow__Ended *to, const struct report *report)
@@ -288,7 +291,7 @@ stopped_read(const Winnow__StoppedBy *from, struct rec_verdict *out, struct err 
         return err_set(err, ERR_INVALID, "a rule's name must have 1 to %d characters",
                        NAME_BYTES_MAX);
     }
-    *out = (struct rec_verdict){ 0 };
+    *out = (struct rec_verdict){};
     WIRE_READ(STOPPED_FIELDS, out, from);
     return ERR_OK;
 }

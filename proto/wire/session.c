@@ -4,6 +4,7 @@
 #include "proto/wire/wire.h"
 
 #include "base/minmax.h"
+#include "core/stored_rules.h"
 
 /* Ten years; more could overflow a clock. */
 #define JOB_MS_MAX     ((int64_t)10 * 365 * 24 * 3600 * 1000)
@@ -36,7 +37,7 @@ static Winnow__Held *held_write(struct held_block *to, const struct held_attempt
 static enum err_code
 held_read(const Winnow__Held *from, struct held_attempt *out, struct err *err)
 {
-    *out = (struct held_attempt){ 0 };
+    *out = (struct held_attempt){};
     WIRE_READ(HELD_FIELDS, out, from);
     return wire_key_read(from->key, &out->key, err);
 }
@@ -62,26 +63,41 @@ held_read_all(struct wire_memory *memory, const Winnow__Hello *from, struct err 
 
 /* ---- hello ---- */
 
-/* Copies the free memory to `to`, and returns its length without trailing zeros. */
-static size_t free_mib_write(const struct gpu_load *load, uint32_t *to)
+/* The length of an array by device index, without trailing zeros. */
+static size_t mib_len(const uint32_t mib[GPUS_PER_AGENT_MAX])
 {
-    size_t len = 0;
-    for (size_t i = 0; i < GPUS_PER_AGENT_MAX; i++) {
-        to[i] = load->free_mib[i];
-        len = to[i] > 0 ? i + 1 : len;
+    size_t len = GPUS_PER_AGENT_MAX;
+    while (len > 0 && mib[len - 1] == 0) {
+        len--;
     }
     return len;
 }
 
-static struct gpu_load
-gpu_load_read(uint64_t busy, const uint32_t *free_mib, size_t len)
+static void mib_read(uint32_t to[GPUS_PER_AGENT_MAX], const uint32_t *mib, size_t len)
 {
-    struct gpu_load load = { .busy = busy };
     for (size_t i = 0; i < len && i < GPUS_PER_AGENT_MAX; i++) {
-        load.free_mib[i] = free_mib[i];
+        to[i] = mib[i];
     }
-    return load;
 }
+
+/* Hello and Heartbeat have the same fields for a struct gpu_load. */
+#define MIB_WRITE(body, load, name)                                                    \
+    ((body)->gpu_##name = unconst((load)->name),                                       \
+     (body)->n_gpu_##name = mib_len((load)->name))
+#define MIB_READ(load, body, name)                                                     \
+    mib_read((load)->name, (body)->gpu_##name, (body)->n_gpu_##name)
+#define GPU_LOAD_WRITE(body, load)                                                     \
+    ((body)->gpus_busy = (load)->busy, (body)->has_gpus_busy = (load)->busy != 0,      \
+     (body)->gpus_exclusive = (load)->exclusive,                                       \
+     (body)->has_gpus_exclusive = (load)->exclusive != 0,                              \
+     (body)->gpu_host_mib = (load)->host_mib,                                          \
+     (body)->has_gpu_host_mib = (load)->host_mib != 0,                                 \
+     MIB_WRITE(body, load, free_mib), MIB_WRITE(body, load, total_mib),                \
+     MIB_WRITE(body, load, used_mib))
+#define GPU_LOAD_READ(load, body)                                                      \
+    ((load)->busy = (body)->gpus_busy, (load)->exclusive = (body)->gpus_exclusive,     \
+     (load)->host_mib = (body)->gpu_host_mib, MIB_READ(load, body, free_mib),          \
+     MIB_READ(load, body, total_mib), MIB_READ(load, body, used_mib))
 
 #define HELLO_FIELDS(X)                                                                \
     X(IF_SET, uses_busy_gpus)                                                          \
@@ -93,7 +109,6 @@ gpu_load_read(uint64_t busy, const uint32_t *free_mib, size_t len)
     X(ALWAYS, slots)                                                                   \
     X(ALWAYS, cpus)                                                                    \
     X(ALWAYS, memory_bytes)                                                            \
-    X(IF_SET, sets_experiment)                                                         \
     X(IF_SET, left_ms)                                                                 \
     X(IF_SET, job_ms)                                                                  \
     X(TEXT, holder)                                                                    \
@@ -107,7 +122,6 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
 {
     Winnow__Envelope env;
     Winnow__Hello body;
-    uint32_t free_mib[GPUS_PER_AGENT_MAX];
     uint32_t gpus[GPUS_PER_AGENT_MAX];
     size_t len = hello->held_len;
     AUTO_FREE struct held_block *blocks = mem_alloc_array(len, sizeof *blocks);
@@ -121,17 +135,12 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
     body.job_id = unconst(hello->job_id);
     body.job_node = unconst(hello->job_node);
     WIRE_FLAG(&body, may_take_name, hello->may_take_name);
-    uint32_t rules = hello->rules != 0 ? hello->rules : SWEEP_RULES;
-    WIRE_PUT(&body, rules, rules);
-    WIRE_FLAG(&body, keeps_spelling, rules >= 4);
-    WIRE_FLAG(&body, suggests, rules >= 4);
+    WIRE_PUT(&body, rules, SWEEP_RULES);
+    WIRE_FLAG(&body, sets_experiment, true);
     if (hello->nodes > 1) {
         WIRE_PUT(&body, nodes, hello->nodes);
     }
-    body.has_gpus_busy = hello->gpu_load.busy != 0;
-    body.gpus_busy = hello->gpu_load.busy;
-    body.gpu_free_mib = free_mib;
-    body.n_gpu_free_mib = free_mib_write(&hello->gpu_load, free_mib);
+    GPU_LOAD_WRITE(&body, &hello->gpu_load);
     body.gpus = gpus;
     body.n_gpus = wire_gpus_write(hello->gpu_mask, gpus);
     for (size_t i = 0; i < len; i++) {
@@ -185,14 +194,6 @@ static const char *name_or_null(const char *name)
     return good ? name : NULL;
 }
 
-static uint32_t hello_rules(const Winnow__Hello *from)
-{
-    if (from->rules != 0) {
-        return from->rules;
-    }
-    return from->keeps_spelling != 0 && from->suggests != 0 ? 4 : 3;
-}
-
 enum err_code wire_read_hello(struct wire_memory *memory,
                               const Winnow__Hello *from,
                               struct msg_hello *out,
@@ -200,6 +201,12 @@ enum err_code wire_read_hello(struct wire_memory *memory,
 {
     enum err_code code = hello_check(from, err);
     uint64_t gpu_mask = 0;
+    if (code == ERR_OK && from->rules < AGENT_RULES_MIN) {
+        return err_set(err, ERR_VERSION,
+                       "this agent is too old: install the coordinator's version of "
+                       "winnow on %s, and restart the agent",
+                       text_or(from->host, "its machine"));
+    }
     if (code == ERR_OK) {
         code = wire_gpus_read(from->gpus, from->n_gpus, &gpu_mask, err);
     }
@@ -218,14 +225,12 @@ enum err_code wire_read_hello(struct wire_memory *memory,
                                .job_node = name_or_null(from->job_node),
                                .gpu_mask = gpu_mask,
                                .nodes = from->nodes,
-                               .rules = hello_rules(from),
                                .held = memory->held.ptr,
                                .held_len = memory->held.len };
     WIRE_READ(HELLO_FIELDS, out, from);
-    out->gpu_load =
-        gpu_load_read(from->gpus_busy, from->gpu_free_mib, from->n_gpu_free_mib);
-    out->job_ms = min_i64(max_i64(out->job_ms, 0), JOB_MS_MAX);
-    out->left_ms = min_i64(max_i64(out->left_ms, 0), out->job_ms);
+    GPU_LOAD_READ(&out->gpu_load, from);
+    out->job_ms = MIN_OF(MAX_OF(out->job_ms, 0), JOB_MS_MAX);
+    out->left_ms = MIN_OF(MAX_OF(out->left_ms, 0), out->job_ms);
     return ERR_OK;
 }
 
@@ -243,22 +248,17 @@ enum err_code wire_pack_heartbeat(const struct msg_heartbeat *heartbeat,
 {
     Winnow__Envelope env;
     Winnow__Heartbeat body;
-    uint32_t free_mib[GPUS_PER_AGENT_MAX];
     codec_init_heartbeat(&env, &body);
     WIRE_WRITE(HEARTBEAT_FIELDS, &body, heartbeat);
-    body.has_gpus_busy = heartbeat->gpu_load.busy != 0;
-    body.gpus_busy = heartbeat->gpu_load.busy;
-    body.gpu_free_mib = free_mib;
-    body.n_gpu_free_mib = free_mib_write(&heartbeat->gpu_load, free_mib);
+    GPU_LOAD_WRITE(&body, &heartbeat->gpu_load);
     return codec_pack(&env, data_out, len_out, err);
 }
 
 struct msg_heartbeat wire_read_heartbeat(const Winnow__Heartbeat *from)
 {
-    struct msg_heartbeat out = { 0 };
+    struct msg_heartbeat out = {};
     WIRE_READ(HEARTBEAT_FIELDS, &out, from);
-    out.gpu_load =
-        gpu_load_read(from->gpus_busy, from->gpu_free_mib, from->n_gpu_free_mib);
+    GPU_LOAD_READ(&out.gpu_load, from);
     return out;
 }
 
@@ -333,7 +333,6 @@ static bool verdict_read(const Winnow__Verdict *from, struct verdict *out)
     X(ALWAYS, lease_ms)                                                                \
     X(ALWAYS, window_bytes)                                                            \
     X(ALWAYS, log_window_bytes)                                                        \
-    X(IF_SET, counts_characters)                                                       \
     X(IF_SET, has_key_name)
 
 enum err_code wire_pack_welcome(const struct msg_welcome *welcome,
@@ -353,6 +352,7 @@ enum err_code wire_pack_welcome(const struct msg_welcome *welcome,
     body.verdicts = list;
     body.n_verdicts = len;
     WIRE_WRITE(WELCOME_FIELDS, &body, welcome);
+    WIRE_FLAG(&body, counts_characters, true);
     return codec_pack(&env, data_out, len_out, err);
 }
 

@@ -31,9 +31,6 @@ wire_read_kept(const Winnow__Kept *from, struct msg_kept *out, struct err *err)
 
 /* ---- sweep ---- */
 
-/* The newest rules of a coordinator that does not send them. */
-#define RULES_UNSENT 3u
-
 #define SWEEP_FIELDS(X)                                                                \
     X(ALWAYS, sweep)                                                                   \
     X(ALWAYS, revision)                                                                \
@@ -44,7 +41,7 @@ wire_read_kept(const Winnow__Kept *from, struct msg_kept *out, struct err *err)
     X(TEXT, directory)                                                                 \
     X(TEXT, project)                                                                   \
     X(IF_SET, project_bytes)                                                           \
-    X(IF_SET, hashes_files)                                                            \
+    X(ALWAYS, rules)                                                                   \
     X(IF_SET, created_ms)                                                              \
     X(IF_SET, kept_bytes)                                                              \
     X(IF_SET, checkpoint_bytes)                                                        \
@@ -62,13 +59,13 @@ enum err_code wire_pack_sweep(const struct msg_sweep *sweep,
     Winnow__Sweep body;
     codec_init_sweep(&env, &body);
     WIRE_WRITE(SWEEP_FIELDS, &body, sweep);
-    WIRE_PUT(&body, rules, sweep->rules);
+    WIRE_FLAG(&body, hashes_files, true);
     return codec_pack(&env, data_out, len_out, err);
 }
 
 struct msg_sweep wire_read_sweep(const Winnow__Sweep *from)
 {
-    struct msg_sweep out = { .rules = from->has_rules ? from->rules : RULES_UNSENT };
+    struct msg_sweep out = {};
     WIRE_READ(SWEEP_FIELDS, &out, from);
     return out;
 }

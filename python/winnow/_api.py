@@ -6,12 +6,13 @@ from winnow._inside import (params, report, should_stop, suggest, suggest_catego
 from winnow._program import ProgramNotFound, WinnowError
 from winnow._results import best, curves, exclude, runs, sweeps, table, trials
 from winnow._running.optimize import maximize, minimize
-from winnow._space import integers, log, uniform
+from winnow._space import computed, integers, log, normal, uniform, weighted
 from winnow._study import Study, StudyEnded, StudyWaiting
 from winnow._trial import FinishedTrial, Trial, TrialPruned
 
 __all__ = [  # in the order of the manual
-    "minimize", "maximize", "uniform", "log", "integers", "Trial", "FinishedTrial", "Study", "Plot",
+    "minimize", "maximize", "uniform", "log", "integers", "computed", "normal", "weighted",
+    "Trial", "FinishedTrial", "Study", "Plot",
     "sweeps", "trials", "runs", "curves", "best", "table", "exclude", "params", "report",
     "should_stop", "suggest", "suggest_float", "suggest_int", "suggest_categorical",
     "TrialPruned", "WinnowError", "StudyEnded", "StudyWaiting", "ProgramNotFound",

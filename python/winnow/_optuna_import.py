@@ -137,6 +137,12 @@ def _run_id(*parts: object) -> str:
     return hashlib.sha256(json.dumps(["optuna", *map(str, parts)]).encode()).hexdigest()[:32]
 
 
+def named_constraints(trial: Any) -> dict[str, Any]:
+    """Those of Optuna 5's set_constraint. The sampler's constraints_func stores a list."""
+    return {key.split(":", 1)[1]: value for key, value in trial.system_attrs.items()
+            if key.startswith("constraints:")}
+
+
 def _trial_json(trial: Any, study_id: str, space: _Space) -> dict[str, Any]:
     params = {}
     for name, value in trial.params.items():
@@ -189,6 +195,12 @@ def study_json(name: str, directions: Sequence[Any], trials: Sequence[Any],
     most = max((len(row["constraints"]) for row in rows), default=0)
     constraints += [f"constraint_{i}" for i in range(len(constraints), most)]
     notes = _mark_unchecked(rows, most)
+    named = [named_constraints(trial) for trial in trials]
+    keys = list(dict.fromkeys(key for values in named for key in values))
+    for row, values in zip(rows, named if keys else ()):  # One that was not set holds.
+        row["constraints"] += [0] * (len(constraints) - len(row["constraints"]))
+        row["constraints"] += [_number(values.get(key, 0)) for key in keys]
+    constraints += [f"constraint_{escape_name(key)}" for key in keys]
     count = len(directions)
     if metric_names and len(set(metric_names)) < len(metric_names):
         notes.append("the study's metric names are not distinct, so its objectives are called "

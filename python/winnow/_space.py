@@ -6,7 +6,7 @@ import ast
 import contextlib
 import math
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from winnow._choices import Choices, is_choice_list
@@ -43,6 +43,23 @@ def integers(low: int, high: int, *, step: int | None = None, when: str | None =
              guess: int | None = None, fidelity: bool = False) -> Param:
     """Like uniform(), for an integer. Both bounds are included."""
     return _numeric(*integer_bounds(low, high), step, when, None, guess, fidelity)
+
+
+def computed(expression: str, *, when: str | None = None) -> Param:
+    """A number that follows from other parameters by an `expression` such as `2 * rank`, and is
+    stored with them. `when` is as in uniform()."""
+    return {"value": expression} | ({} if when is None else {"when": when})
+
+
+def normal(values: Param, center: float, sigma: float) -> Param:
+    """Gives `values`, a range from uniform(), integers() or log(), a normal prior. With log(),
+    `center` is the median, and `sigma` the standard deviation of the natural logarithm."""
+    return values | {"normal": [float(center), float(sigma)]}
+
+
+def weighted(choices: Sequence[Any], weights: Sequence[float]) -> Param:
+    """A list of `choices` whose prior probabilities are proportional to `weights`."""
+    return {"choice": choices, "weights": [float(weight) for weight in weights]}
 
 
 def integer_bounds(low: float, high: float) -> tuple[int, int]:
@@ -116,8 +133,8 @@ class SearchSpace:
             if is_choice_list(param.get("choice")):
                 self._encode_choices(key, param, compared)
         for param in self.params.values():
-            if "when" in param:
-                param["when"] = self._condition(param["when"])
+            for key in param.keys() & {"when", "value"}:
+                param[key] = self._condition(param[key])
 
     def _encode_choices(self, key: str, param: Param, compared: set[str | None]) -> None:
         objects = list(param["choice"])

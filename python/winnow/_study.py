@@ -201,7 +201,7 @@ class Study:
     def _warn_of_trials_outside(self) -> None:
         def inside(params: Mapping[str, Any]) -> bool:
             return all(allows(param, params[key]) if key in params else "when" in param
-                       for key, param in self._space.params.items())
+                       for key, param in self._space.params.items() if "value" not in param)
 
         outside = sum(row["state"] == "finished" and not inside(row["params"])
                       for row in self._all_rows())

@@ -244,7 +244,9 @@ class Trial(Mapping[str, Any]):
             asked = request()
         except (TypeError, ValueError):
             return self.params[name]
-        declared = study._info["space"][key]
+        declared = study._info["space"].get(key)
+        if declared is None:  # it is computed
+            return self.params[name]
         spec = asked if not isinstance(asked, Choices) else {"choice": asked.encoded}
         if "choice" in declared and isinstance(asked, Choices):
             # Both sides as labels, because a declared tuple is stored as a list.

@@ -9,6 +9,7 @@
  * Most real objectives are too noisy for that process to predict well. Its trials then
  * go to an ensemble that is made for noise. See docs/reference/samplers.md, and
  * bench/tuning/README.md for measurements. */
+#include "base/minmax.h"
 #include "samplers/auto/internal.h"
 #include "samplers/ensemble/ensemble.h"
 #include "samplers/fresh.h"
@@ -20,11 +21,9 @@
 #include "core/spec/fidelity.h"
 
 enum {
-    START = 8,           /* trials that cover the space before any model is asked */
-    PREVIOUS_START = 10, /* the same before SWEEP_RULES 3 */
-    UNGUESSED = 4,   /* one in so many of them ignores the guesses, which may be poor */
-    MODEL_LEAST = 2, /* that ended well, for a model */
-    LONG = 48,       /* from this trial on a second opinion pays in any case */
+    START = 8,         /* trials that cover the space before any model is asked */
+    MODEL_LEAST = 2,   /* that ended well, for a model */
+    LONG = 48,         /* from this trial on a second opinion pays in any case */
     SHORT_SHARE = 10,  /* one trial in so many may lack a result */
     DIVERGED_EACH = 3, /* with more for each result, the ensemble gives way to TPE */
     CHEAPER_DRAWS = 7,
@@ -118,7 +117,7 @@ static bool is_past_gp(uint32_t trial, size_t stopped, size_t open)
 
 static uint32_t at_most(uint64_t known)
 {
-    return (uint32_t)(known < AUTO_KNOWN_MAX ? known : AUTO_KNOWN_MAX);
+    return (uint32_t)(MIN_OF(known, AUTO_KNOWN_MAX));
 }
 
 /* The process needs final results, but can handle pruned trials. If more than a few
@@ -133,7 +132,7 @@ static struct trial_counts known_of(const struct suggest_request *request)
 {
     return request->history != NULL
                ? trial_counts_of(request->history, request->history_len)
-               : (struct trial_counts){ 0 };
+               : (struct trial_counts){};
 }
 
 /* The ensemble has one model, of results and forecasts. */
@@ -184,13 +183,12 @@ static double *options_of(const struct sampler_ops *ops)
 
 /* Asks the sampler that the origin names. */
 static enum err_code ask(const struct suggest_request *request,
-                         const struct sampler_ops *gp,
                          struct auto_origin *origin,
                          double *x_out,
                          struct err *err)
 {
     const struct sampler_ops *maker = origin->maker == AUTO_START ? &sampler_qmc
-                                      : origin->maker == AUTO_GP  ? gp
+                                      : origin->maker == AUTO_GP  ? &sampler_gp_plain
                                                                   : &sampler_tpe;
     struct auto_origin before = auto_origin_unpack(request->cursor);
     bool in_sequence = before.maker == AUTO_START || before.maker == AUTO_GUESS;
@@ -198,28 +196,15 @@ static enum err_code ask(const struct suggest_request *request,
     struct suggest_request asked = *request;
     uint64_t next = 0;
     asked.options = options;
+    asked.ignores_priors = fresh_is_unbiased(request->trial);
     asked.cursor = in_sequence ? before.known : request->trial;
     enum err_code code = maker->suggest(&asked, x_out, &next, err);
     origin->known = origin->maker == AUTO_START ? at_most(next) : origin->known;
     return code;
 }
 
-static enum err_code previous_suggest(const struct suggest_request *request,
-                                      double *x_out,
-                                      uint64_t *cursor_out,
-                                      struct err *err)
-{
-    struct auto_origin origin = choose(request, known_of(request), PREVIOUS_START);
-    enum err_code code =
-        ask(request, sampler_gp.previous->previous, &origin, x_out, err);
-    if (code == ERR_OK) {
-        *cursor_out = auto_origin_pack(origin);
-    }
-    return code;
-}
-
-/* As `choose`, with the makers that SWEEP_RULES 3 added. */
-static struct auto_origin choose_newest(const struct suggest_request *request)
+/* As `choose`, but the ensemble or an exploring point may replace the process. */
+static struct auto_origin choose_maker(const struct suggest_request *request)
 {
     struct trial_counts known = known_of(request);
     size_t failed = known.failed;
@@ -269,13 +254,13 @@ static enum err_code level_suggest(const struct suggest_request *whole,
                                    uint64_t *cursor_out,
                                    struct err *err)
 {
-    struct auto_origin origin = choose_newest(whole);
+    struct auto_origin origin = choose_maker(whole);
     enum err_code code = ERR_OK;
     if (origin.maker == AUTO_ENSEMBLE && !ensemble_suggest(whole, x_out)) {
         origin.maker = AUTO_TPE;
     }
     if (origin.maker != AUTO_ENSEMBLE && origin.maker != AUTO_EXPLORE) {
-        code = ask(request, sampler_gp.previous, &origin, x_out, err);
+        code = ask(request, &origin, x_out, err);
     }
     /* Imported trials of a sweep with the same seed have the same quasi-random points.
      */
@@ -290,7 +275,7 @@ static enum err_code level_suggest(const struct suggest_request *whole,
     if (code != ERR_OK) {
         return code;
     }
-    if (origin.maker == AUTO_START && request->trial % UNGUESSED != UNGUESSED - 1
+    if (origin.maker == AUTO_START && !fresh_is_unbiased(request->trial)
         && near_guess(request, x_out)) {
         origin.maker = AUTO_GUESS;
     }
@@ -352,10 +337,10 @@ static enum err_code open_suggest(const struct suggest_request *request,
     return ERR_OK;
 }
 
-static enum err_code auto_suggest(const struct suggest_request *request,
-                                  double *x_out,
-                                  uint64_t *cursor_out,
-                                  struct err *err)
+enum err_code auto_plain_suggest(const struct suggest_request *request,
+                                 double *x_out,
+                                 uint64_t *cursor_out,
+                                 struct err *err)
 {
     return request->space->open
                ? inferred_suggest(open_suggest, request, x_out, cursor_out, err)
@@ -367,7 +352,7 @@ static enum err_code adapted_auto_suggest(const struct suggest_request *request,
                                           uint64_t *cursor_out,
                                           struct err *err)
 {
-    return adapted_suggest(auto_suggest, request, x_out, cursor_out, err);
+    return adapted_suggest(auto_plain_suggest, request, x_out, cursor_out, err);
 }
 
 static void auto_explain(const struct space *space, uint64_t cursor, struct strbuf *out)
@@ -375,35 +360,13 @@ static void auto_explain(const struct space *space, uint64_t cursor, struct strb
     auto_origin_print(auto_origin_unpack(cursor), space->len, out);
 }
 
-#define SUMMARY                                                                        \
-    "chooses among quasi-random, Gaussian process and TPE sampling for each trial"
-
-static const struct sampler_ops previous_auto = {
-    .name = "auto",
-    .summary = SUMMARY,
-    .learns = true,
-    .suggest = previous_suggest,
-    .explain = auto_explain,
-};
-
-static const struct sampler_ops plain_auto = {
-    .name = "auto",
-    .summary = SUMMARY,
-    .learns = true,
-    .suggest = auto_suggest,
-    .explain = auto_explain,
-    .since = 3,
-    .previous = &previous_auto,
-};
-
 const struct sampler_ops sampler_auto = {
     .name = "auto",
-    .summary = SUMMARY,
+    .summary =
+        "chooses among quasi-random, Gaussian process and TPE sampling for each trial",
     .learns = true,
     .uses_budget = true,
     .sets_fidelity = true,
     .suggest = adapted_auto_suggest,
     .explain = auto_explain,
-    .since = ADAPT_RULES,
-    .previous = &plain_auto,
 };

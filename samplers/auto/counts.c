@@ -2,6 +2,8 @@
 /* counts.c – updates the counts row by row, cached with the history. */
 #include "samplers/auto/internal.h"
 
+#include "base/minmax.h"
+
 enum {
     NONE = UINT32_MAX
 };
@@ -54,7 +56,7 @@ add_row(struct count_cache *cache, const struct history *history, uint32_t row)
     uint32_t before = replace(cache, history->trial[row], row);
     struct trial_counts more = known_of(history, row, cache->last);
     struct trial_counts less = before != NONE ? known_of(history, before, cache->last)
-                                              : (struct trial_counts){ 0 };
+                                              : (struct trial_counts){};
     known->ended += more.ended - less.ended;
     known->stopped += more.stopped - less.stopped;
     known->early += more.early - less.early;
@@ -63,7 +65,7 @@ add_row(struct count_cache *cache, const struct history *history, uint32_t row)
 
 static void reset_cache(struct count_cache *cache)
 {
-    cache->known = (struct trial_counts){ 0 };
+    cache->known = (struct trial_counts){};
     cache->rows = 0;
     vec_reset(&cache->newest);
 }
@@ -82,7 +84,7 @@ struct trial_counts trial_counts_of(const struct history *history, size_t rows)
     }
     int64_t last = cache->last;
     for (size_t row = cache->rows; row < rows; row++) {
-        last = history->step[row] > last ? history->step[row] : last;
+        last = MAX_OF(history->step[row], last);
     }
     if (last != cache->last) {
         reset_cache(cache); /* more steps may be early ones now */

@@ -131,6 +131,7 @@ explore_point(const struct suggest_request *request, double *x_out, struct err *
     }
     struct gp_candidates candidates;
     struct suggest_request other = *request;
+    other.ignores_priors = true;
     gp_candidates_init(&candidates, CANDIDATES, request->space->len);
     memcpy(gp_candidates_raw(&candidates, candidates.len++), x_out,
            candidates.width * sizeof *x_out);

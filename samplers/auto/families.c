@@ -167,7 +167,7 @@ search_family(struct suggest_request narrowed, struct family family, double *x_o
 bool families_suggest(const struct suggest_request *request, double *x_out)
 {
     const struct space *space = request->space;
-    struct family family = { 0 };
+    struct family family = {};
     /* `forbid` might see the fixed values of other families' parameters. */
     if (space->forbids_len > 0 || space->len > ENSEMBLE_PARAMS_MAX
         || !choose_family(request, &family)) {

@@ -33,7 +33,6 @@ bool explore_has_converged(const struct suggest_request *request);
 
 /* Draws random points and picks the one farthest from recent trials, outside the
  * regions where trials fail. Errors as fresh_point. */
-MUST_USE
 enum err_code
 explore_point(const struct suggest_request *request, double *x_out, struct err *err);
 

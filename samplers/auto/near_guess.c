@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "base/rng.h"
+#include "core/spec/prior.h"
 #include "samplers/fresh.h"
 #include "samplers/gp/gp.h"
 #include "samplers/relate.h"
@@ -41,7 +42,7 @@ draw(const struct layout *layout, struct rng *rng, const double *x, double *out)
     for (size_t d = 0; d < layout->dims; d++) {
         size_t p = layout->axis_of[d];
         const struct param *param = &space->params[p];
-        if (!param->has_guess) {
+        if (!param->has_guess || prior_is_given(param)) {
             continue;
         }
         if (d >= layout->numbers) {

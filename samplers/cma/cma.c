@@ -5,7 +5,7 @@
 #include <math.h>
 
 #include "base/base.h"
-#include "core/spec/space.h"
+#include "core/spec/prior.h"
 #include "samplers/cma/internal.h"
 #include "samplers/fresh.h"
 #include "samplers/open/inferred.h"
@@ -14,6 +14,7 @@
 #include "samplers/walk.h"
 
 enum {
+    PRIOR_STARTS = 8,   /* the default of startup_trials if the space has priors */
     ROUNDS_MAX = 100,   /* points drawn to find one that may be suggested … */
     ROUNDS_TPE_MAX = 10 /* … and where TPE has to complete each */
 };
@@ -174,6 +175,9 @@ static enum err_code cma_suggest(const struct suggest_request *request,
     option_presets(options, OPTION_NR, values);
     if (request->options != NULL) {
         memcpy(values, request->options, sizeof values);
+    }
+    if (values[OPTION_STARTUP_TRIALS] == 0 && prior_in_space(request->space)) {
+        values[OPTION_STARTUP_TRIALS] = PRIOR_STARTS;
     }
     if (!has_coordinates(request->space)) {
         struct suggest_request ask = *request;

@@ -104,7 +104,7 @@ static double place_of(const struct axis *axis, double value)
         lanes[i] = value;
     }
     axis_coordinates(axis, score_best(), SCORE_LANES, lanes, lanes);
-    return min_f64(max_f64(lanes[0], 0), 1);
+    return MIN_OF(MAX_OF(lanes[0], 0), 1);
 }
 
 void coords_of(const struct coords *coords,
@@ -126,9 +126,8 @@ void coords_snap(const struct coords *coords,
         const struct axis *axis = &coords->axes[k];
         if (axis->kind == AXIS_STEPPED) {
             double mean = evolution->mean[k];
-            double tried =
-                min_f64(max_f64(mean + coords->stretch[k] * (at[k] - mean), 0), 1);
-            at[k] = place_of(axis, axis_value(axis, tried));
+            double tried = MAX_OF(mean + coords->stretch[k] * (at[k] - mean), 0);
+            at[k] = place_of(axis, axis_value(axis, MIN_OF(tried, 1)));
         }
     }
 }
@@ -152,7 +151,7 @@ static struct cell cell_at(const struct axis *axis, double at)
     double lanes[SCORE_LANES];
     double low[SCORE_LANES];
     double high[SCORE_LANES];
-    double value = axis_value(axis, min_f64(max_f64(at, 0), 1));
+    double value = axis_value(axis, MIN_OF(MAX_OF(at, 0), 1));
     for (size_t i = 0; i < SCORE_LANES; i++) {
         lanes[i] = value;
     }
@@ -171,9 +170,8 @@ static double draw_within(struct cell cell, double mean, double width, struct rn
     score_best()->ndtr(SCORE_LANES, ends, share);
     double p = share[0] + rng_uniform(rng) * (share[1] - share[0]);
     double z = p > 1e-300 && p < 1 ? rng_normal_quantile(p) : to;
-    return min_f64(
-        max_f64(mean + side * width * min_f64(max_f64(z, from), to), cell.low),
-        cell.high);
+    z = MIN_OF(MAX_OF(z, from), to);
+    return MIN_OF(MAX_OF(mean + side * width * z, cell.low), cell.high);
 }
 
 void coords_spread(const struct coords *coords,

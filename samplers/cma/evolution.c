@@ -57,12 +57,12 @@ rates_full(struct evolution_rates *rates, double n, size_t population, double *w
     while (above < population && weight[above] >= 0) {
         above++;
     }
-    rates->rank_mu = min_f64(1 - rates->rank_one - 1e-8,
-                             2 * (mass - 2 + 1 / mass) / ((n + 2) * (n + 2) + mass));
+    rates->rank_mu = MIN_OF(1 - rates->rank_one - 1e-8,
+                            2 * (mass - 2 + 1 / mass) / ((n + 2) * (n + 2) + mass));
     double against = mass_of(weight + parents, population - parents);
     double most =
-        min_f64(1 + rates->rank_one / rates->rank_mu, 1 + 2 * against / (mass + 2));
-    most = min_f64(most, (1 - rates->rank_one - rates->rank_mu) / (n * rates->rank_mu));
+        MIN_OF(1 + rates->rank_one / rates->rank_mu, 1 + 2 * against / (mass + 2));
+    most = MIN_OF(most, (1 - rates->rank_one - rates->rank_mu) / (n * rates->rank_mu));
     scale_to(weight, above, 1);
     scale_to(weight + above, population - above, -most);
     rates->path_sigma = (mass + 2) / (n + mass + 5);
@@ -80,7 +80,7 @@ static void rates_separable(struct evolution_rates *rates,
     double root = n + sqrt(2);
     scale_to(weight, rates->parents, 1);
     memset(weight + rates->parents, 0, (population - rates->parents) * sizeof *weight);
-    double all = min_f64(1, (2 * mass - 1) / ((n + 2) * (n + 2) + mass));
+    double all = MIN_OF(1, (2 * mass - 1) / ((n + 2) * (n + 2) + mass));
     rates->rank_mu = (n + 2) / 3 * (2 / (mass * root * root) + (1 - 1 / mass) * all);
     rates->path_sigma = (mass + 2) / (n + mass + 3);
     rates->path_c = 4 / (n + 4);
@@ -107,7 +107,7 @@ static void rates_init(struct evolution_rates *rates,
         rates_full(rates, n, population, weight);
     }
     double large = sqrt((mass - 1) / (n + 1)) - 1;
-    rates->damping = 1 + rates->path_sigma + 2 * (large > 0 ? large : 0);
+    rates->damping = 1 + rates->path_sigma + 2 * (MAX_OF(large, 0));
     rates->expected = sqrt(n) * (1 - 1 / (4 * n) + 1 / (21 * n * n));
 }
 
@@ -201,7 +201,7 @@ void evolution_move(struct evolution *evolution,
     for (size_t k = 0; k < n; k++) {
         volume += logscale_log(e->width[k] > 0 ? e->width[k] : WIDTH_LEAST);
     }
-    e->sigma = min_f64(logscale_exp(volume / (double)n), SIGMA_MOST);
+    e->sigma = MIN_OF(logscale_exp(volume / (double)n), SIGMA_MOST);
     for (size_t i = 0; i < n * n; i++) {
         e->covariance[i] /= e->sigma * e->sigma;
     }
@@ -313,7 +313,7 @@ static bool follow_sigma(struct evolution *e, const double *step, double *work)
     double n = (double)e->dims;
     e->fade *= keep * keep;
     double change = rates->path_sigma / rates->damping * (length / rates->expected - 1);
-    e->sigma = min_f64(e->sigma * logscale_exp(change), SIGMA_MOST);
+    e->sigma = MIN_OF(e->sigma * logscale_exp(change), SIGMA_MOST);
     return length / sqrt(1 - e->fade) < (1.4 + 2 / (n + 1)) * rates->expected;
 }
 

@@ -381,7 +381,6 @@ void cma_choose(struct cma_state *cma, double wider, struct rng *rng, double *at
 /* Suggests what is missing in x, which holds a legal value for each coordinate
  * (coords_include): the point is complete and pruned then, but may be forbidden or
  * tried. Another `round` gives other values. */
-MUST_USE
 enum err_code tpe_fill(const struct suggest_request *request,
                        uint64_t round,
                        double *x,

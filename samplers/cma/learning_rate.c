@@ -60,9 +60,9 @@ static void add_step(struct lra_steps *steps, const double *step)
     double noise = steps->power - common;
     double signal = common - b / (2 - b) * steps->power;
     double wanted = noise > 0 ? signal / noise / (SIGNAL * steps->rate) - 1 : 1;
-    wanted = wanted < -1 ? -1 : min_f64(wanted, 1);
-    steps->rate *= logscale_exp(min_f64(CHANGE * steps->rate, b) * wanted);
-    steps->rate = min_f64(steps->rate, 1);
+    wanted = wanted < -1 ? -1 : MIN_OF(wanted, 1);
+    steps->rate *= logscale_exp(MIN_OF(CHANGE * steps->rate, b) * wanted);
+    steps->rate = MIN_OF(steps->rate, 1);
 }
 
 /* Writes the symmetric root of the inverse covariance, sigma included. */

@@ -36,14 +36,14 @@ void margin_keep(
         return;
     }
     double within = 1 - below - above;
-    below = below > least / 2 ? below : least / 2;
-    above = above > least / 2 ? above : least / 2;
+    below = MAX_OF(below, least / 2);
+    above = MAX_OF(above, least / 2);
     double excess =
         (below + above + within - 1) / (below + above + within - 1.5 * least);
     below -= excess * (below - least / 2);
     above -= excess * (above - least / 2);
-    below = min_f64(max_f64(below, LEAST_CHANCE), 0.5 - LEAST_CHANCE);
-    above = min_f64(max_f64(above, LEAST_CHANCE), 0.5 - LEAST_CHANCE);
+    below = MIN_OF(MAX_OF(below, LEAST_CHANCE), 0.5 - LEAST_CHANCE);
+    above = MIN_OF(MAX_OF(above, LEAST_CHANCE), 0.5 - LEAST_CHANCE);
     double to_low = rng_normal_quantile(1 - below);
     double to_high = rng_normal_quantile(1 - above);
     *stretch = (high - low) / ((to_low + to_high) * sigma);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "core/pareto.h"
 
 enum class {
@@ -37,7 +38,7 @@ static double missed(const struct history *history, size_t row)
     for (size_t k = 0; k < history->more.constraints; k++) {
         double by = history_missed(history, k, row);
         by = isnan(by) ? HUGE_VAL : by;
-        sum += by > 0 ? by : 0;
+        sum += MAX_OF(by, 0);
     }
     return sum;
 }

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
+#include "core/spec/prior.h"
 
 enum {
     /* With more dimensions the covariance is diagonal: a full one needs too many
@@ -58,8 +60,8 @@ cma_draw(const struct cma_state *cma, double wider, struct rng *rng, double *at_
     } while (!is_inside(&cma->coords, at_out) && left-- > 0);
     for (size_t k = 0; k < n; k++) {
         if (cma->coords.axes[k].kind != AXIS_STEPPED) {
-            at_out[k] = at_out[k] > 0 ? at_out[k] : 0;
-            at_out[k] = at_out[k] < 1 ? at_out[k] : 1;
+            at_out[k] = MAX_OF(at_out[k], 0);
+            at_out[k] = MIN_OF(at_out[k], 1);
         }
     }
 }
@@ -168,7 +170,7 @@ bool cma_sample_mean(const struct cma_state *cma, uint32_t trial, double *at_out
     }
     for (size_t k = 0; k < cma->coords.dims; k++) {
         double mean = cma->evolution.mean[k];
-        at_out[k] = mean < 0 ? 0 : mean > 1 ? 1 : mean;
+        at_out[k] = mean < 0 ? 0 : MIN_OF(1, mean);
     }
     return true;
 }
@@ -303,7 +305,10 @@ static void begin(struct cma_state *cma, const struct history *history)
             mean[k] += at[k] / (double)best;
         }
     }
-    evolution_begin(&cma->evolution, mean, KNOWN_SIGMA);
+    /* Draws from a prior have not covered the space. */
+    evolution_begin(&cma->evolution, mean,
+                    prior_in_space(cma->coords.space) ? cma->settings.sigma
+                                                      : KNOWN_SIGMA);
     size_t newest = cma->surrogate.cap < len ? len - cma->surrogate.cap : 0;
     for (size_t i = newest; i < len; i++) {
         train_surrogate(cma, history, cma->known[i]);
@@ -330,8 +335,8 @@ static bool is_degenerate(const struct evolution *evolution)
     double narrowest = HUGE_VAL;
     for (size_t k = 0; k < evolution->dims; k++) {
         double width = evolution->width[k];
-        widest = width > widest ? width : widest;
-        narrowest = width < narrowest ? width : narrowest;
+        widest = MAX_OF(width, widest);
+        narrowest = MIN_OF(width, narrowest);
     }
     return !(evolution->sigma * widest < WIDEST) || !(widest < NEEDLE * narrowest);
 }
@@ -467,7 +472,7 @@ static struct cma_state *state_create(const struct space *space,
     size_t dims = cma->coords.dims;
     size_t population = settings->population;
     population = population == 0 ? evolution_population(dims) : population;
-    population = population < 4 ? 4 : population;
+    population = MAX_OF(4, population);
     evolution_init(&cma->evolution, dims, population, dims > FULL_MAX);
     cma_surrogate_init(&cma->surrogate, &cma->evolution, cma->coords.marks);
     lra_init(&cma->lra, dims > FULL_MAX ? 0 : dims);

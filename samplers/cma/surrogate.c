@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 
 enum {
     CHECKS_MIN = 5 /* fewer pairs say nothing */
@@ -100,7 +101,7 @@ void cma_surrogate_add(struct cma_surrogate *surrogate,
         mem_dup(surrogate->values, surrogate->len * sizeof *surrogate->values);
     double worst = -HUGE_VAL;
     for (size_t i = 0; i < surrogate->len; i++) {
-        worst = values[i] > worst ? values[i] : worst;
+        worst = MAX_OF(values[i], worst);
     }
     for (size_t i = 0; i < surrogate->len; i++) {
         values[i] = isnan(values[i]) ? worst : values[i];

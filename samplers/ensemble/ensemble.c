@@ -195,7 +195,7 @@ static void refine(struct proposer *proposer, struct gp_candidates *candidates)
 /* Every second trial goes to the most promising branch, if that is not the best one. */
 static size_t branch_for(const struct proposer *proposer)
 {
-    size_t best[PARENTS] = { 0 };
+    size_t best[PARENTS] = {};
     if (proposer->scorer.request->trial % 2 != 0) {
         return ANY_BRANCH;
     }

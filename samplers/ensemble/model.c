@@ -20,8 +20,8 @@ static struct tile_prediction predict(const struct member *member,
 {
     const struct dense_ops *ops = dense_best();
     double size = logscale_exp(member->kernel->variance);
-    double means[DENSE_TILE] = { 0 };
-    double explained[DENSE_TILE] = { 0 };
+    double means[DENSE_TILE] = {};
+    double explained[DENSE_TILE] = {};
     for (size_t i = 0; i < member->inverse.stride; i += DENSE_TILE) {
         double negated[DENSE_TILE][DENSE_TILE] = { { 0 } };
         ops->tile(i + DENSE_TILE, matrix_from(member->inverse, 0, i), correlations,

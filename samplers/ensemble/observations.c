@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "core/spec/logscale.h"
 
@@ -157,7 +158,7 @@ static void set_targets(struct observations *data,
 {
     const struct history *history = request->history;
     double missing_noise = request->has_diverged ? DIVERGED_NOISE : MISSING_NOISE;
-    double sorted[BEST_MAX + LATEST_MAX] = { 0 }; /* halved: differences may overflow */
+    double sorted[BEST_MAX + LATEST_MAX] = {}; /* halved: differences may overflow */
     size_t len = 0;
     for (size_t i = 0; i < data->ended; i++) {
         sorted[len] = history->loss[data->rows[i]] / 2;
@@ -208,9 +209,7 @@ void observations_init(struct observations *data,
                        bool with_open)
 {
     const struct history *history = request->history;
-    size_t open = !with_open                     ? 0
-                  : request->open_len < OPEN_MAX ? request->open_len
-                                                 : OPEN_MAX;
+    size_t open = !with_open ? 0 : MIN_OF(request->open_len, OPEN_MAX);
     *data = (struct observations){ .dims = layout->dims, .numbers = layout->numbers };
     data->rows = mem_alloc_array(BEST_MAX + LATEST_MAX, sizeof *data->rows);
     data->ended = select_rows(history, rows, data->rows);

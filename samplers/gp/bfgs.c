@@ -5,6 +5,8 @@
  * line search fails, steepest descent is tried once. */
 #include "samplers/gp/gp.h"
 
+#include "base/minmax.h"
+
 #include <math.h>
 
 enum {
@@ -38,8 +40,8 @@ static double dot(size_t n, const double *a, const double *b)
 
 static double clip(const struct bfgs_problem *problem, size_t i, double x)
 {
-    x = x > problem->low[i] ? x : problem->low[i];
-    return x < problem->high[i] ? x : problem->high[i];
+    x = MAX_OF(x, problem->low[i]);
+    return MIN_OF(x, problem->high[i]);
 }
 
 static bool has_converged(const struct bfgs *bfgs)
@@ -158,9 +160,9 @@ static double iterate(struct bfgs *bfgs)
             bfgs->fresh = true;
             continue;
         }
-        double size = fabs(before) > fabs(value) ? fabs(before) : fabs(value);
-        small = before - value
-                <= fmax(GAIN_LEAST * (size > 1 ? size : 1), problem->gain_min);
+        double size = MAX_OF(fabs(before), fabs(value));
+        small =
+            before - value <= fmax(GAIN_LEAST * (MAX_OF(size, 1)), problem->gain_min);
         update_hessian(bfgs);
         memcpy(bfgs->x, bfgs->next_x, bytes);
         memcpy(bfgs->slope, bfgs->next_slope, bytes);

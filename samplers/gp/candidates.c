@@ -34,10 +34,6 @@ static void fit_success_model(struct success_model *success,
                               const struct suggest_request *request,
                               const struct layout *layout)
 {
-    *success = (struct success_model){ .len = 1, .nodes = { { .share = 1 } } };
-    if (!request->failures_teach) {
-        return;
-    }
     struct split split;
     split_init(&split, request->history, request->history_len, 0.5);
     success_model_init(success, layout->axes, request->history, &split);

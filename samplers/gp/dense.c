@@ -7,6 +7,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "samplers/gp/internal.h"
 #include "samplers/tpe/score.h"
 
@@ -126,7 +127,7 @@ void dense_lower_times(const struct dense_ops *ops,
                        double *out)
 {
     for (size_t i = 0; i < n; i += TOGETHER) {
-        size_t some = n - i < TOGETHER ? n - i : TOGETHER;
+        size_t some = MIN_OF(n - i, TOGETHER);
         ops->sum(i + some, x, matrix_from(transposed, 0, i), some, out + i);
     }
 }
@@ -138,7 +139,7 @@ void dense_upper_times(const struct dense_ops *ops,
                        double *out)
 {
     for (size_t j = 0; j < n; j += TOGETHER) {
-        size_t some = n - j < TOGETHER ? n - j : TOGETHER;
+        size_t some = MIN_OF(n - j, TOGETHER);
         ops->sum(n - j, x + j, matrix_from(w, j, j), some, out + j);
     }
 }

@@ -4,6 +4,7 @@
  * black-box functions", 1998). See docs/reference/samplers.md. */
 #include <math.h>
 
+#include "base/minmax.h"
 #include "samplers/fresh.h"
 #include "samplers/gp/adapt/adapt.h"
 #include "samplers/gp/gp.h"
@@ -79,7 +80,7 @@ static double best_pending_mean(const struct process *process,
     }
     process_at_many(process, padded, places, expected);
     for (size_t i = 0; i < open_len; i++) {
-        most = expected[i].mean > most ? expected[i].mean : most;
+        most = MAX_OF(expected[i].mean, most);
     }
     mem_free(places.at);
     return most;
@@ -105,7 +106,7 @@ static bool maximize_acquisition(const struct suggest_request *request,
     } else if (reached) {
         double observed = best_observed_mean(&processes[0], training);
         double open = best_pending_mean(&processes[0], data);
-        incumbent = open > observed ? open : observed;
+        incumbent = MAX_OF(open, observed);
     }
     double *AUTO_FREE best = mem_alloc_array(request->space->len, sizeof *best);
     for (size_t p = 0; p < request->space->len; p++) {
@@ -152,7 +153,6 @@ static void condition_output(const struct training_set *training,
 
 static bool suggest_learned(const struct suggest_request *request,
                             const struct training_set *training,
-                            bool previous,
                             double *x_out)
 {
     struct layout layout;
@@ -165,15 +165,13 @@ static bool suggest_learned(const struct suggest_request *request,
                  unfinished.len);
     const double *logs = fit_cache_get(request, &layout);
     const struct stopped_trials stopped = { unfinished.stopped,
-                                            previous ? HUGE_VAL
-                                                     : stopped_ceiling(training) };
+                                            stopped_ceiling(training) };
     for (size_t k = 0; k < output; k++) {
         condition_output(training, k, stopped, &data, logs + k * (layout.dims + 2),
                          &processes[k]);
     }
     data.observed = training->len + unfinished.stopped;
-    const struct search search = { .data = &data,
-                                   .stopped = previous ? 0 : stopped.len };
+    const struct search search = { .data = &data, .stopped = stopped.len };
     bool found =
         maximize_acquisition(request, training, &layout, processes, search, x_out);
     for (size_t k = 0; k < output; k++) {
@@ -202,7 +200,7 @@ double gp_held_out_error(const struct suggest_request *request)
     }
     layout_init(&layout, request->space);
     dataset_init(&data, &layout, request->history, &training, NULL, 0);
-    condition_output(&training, 0, (struct stopped_trials){ 0 }, &data,
+    condition_output(&training, 0, (struct stopped_trials){}, &data,
                      fit_cache_get(request, &layout), &process);
     for (size_t i = 0; i < training.len; i++) {
         const double *row = process.transposed.at + i * process.len;
@@ -236,7 +234,7 @@ static size_t count_ended(const struct suggest_request *request)
 static bool is_failing(const struct suggest_request *request)
 {
     size_t failed = 0;
-    for (size_t row = 0; row < request->history_len && request->failures_teach; row++) {
+    for (size_t row = 0; row < request->history_len; row++) {
         failed += split_has_failed(request->history, row, request->history_len);
     }
     return 2 * failed > count_ended(request);
@@ -254,9 +252,7 @@ suggest_start(const struct suggest_request *request, double *x_out, struct err *
                                : fresh_point(request, RNG_STARTUP, x_out, err);
 }
 
-/* `previous`: as before SWEEP_RULES 3. */
 static enum err_code suggest(const struct suggest_request *request,
-                             bool previous,
                              double *x_out,
                              uint64_t *cursor_out,
                              struct err *err)
@@ -272,8 +268,8 @@ static enum err_code suggest(const struct suggest_request *request,
     bool starting = training.len < LEARNED_MIN
                     || (double)(count_ended(request) + request->open_len)
                            < values[OPTION_STARTUP_TRIALS];
-    bool found = !starting && !is_failing(request)
-                 && suggest_learned(request, &training, previous, point);
+    bool found =
+        !starting && !is_failing(request) && suggest_learned(request, &training, point);
     enum err_code code = found ? ERR_OK : suggest_start(request, point, err);
     training_set_fini(&training);
     if (code == ERR_OK) {
@@ -281,14 +277,6 @@ static enum err_code suggest(const struct suggest_request *request,
         *cursor_out = request->cursor;
     }
     return code;
-}
-
-static enum err_code previous_suggest(const struct suggest_request *request,
-                                      double *x_out,
-                                      uint64_t *cursor_out,
-                                      struct err *err)
-{
-    return suggest(request, true, x_out, cursor_out, err);
 }
 
 static enum err_code gp_suggest(const struct suggest_request *request,
@@ -299,7 +287,7 @@ static enum err_code gp_suggest(const struct suggest_request *request,
     if (request->space->open) {
         return inferred_suggest(gp_suggest, request, x_out, cursor_out, err);
     }
-    return suggest(request, false, x_out, cursor_out, err);
+    return suggest(request, x_out, cursor_out, err);
 }
 
 static enum err_code adapted_gp_suggest(const struct suggest_request *request,
@@ -312,24 +300,13 @@ static enum err_code adapted_gp_suggest(const struct suggest_request *request,
 
 #define SUMMARY "Bayesian optimization with a Gaussian process and expected improvement"
 
-static const struct sampler_ops previous_gp = {
-    .name = "gp",
-    .summary = SUMMARY,
-    .learns = true,
-    .options = options,
-    .options_len = ARRAY_LEN(options),
-    .suggest = previous_suggest,
-};
-
-static const struct sampler_ops plain_gp = {
+const struct sampler_ops sampler_gp_plain = {
     .name = "gp",
     .summary = SUMMARY,
     .learns = true,
     .options = options,
     .options_len = ARRAY_LEN(options),
     .suggest = gp_suggest,
-    .since = 3,
-    .previous = &previous_gp,
 };
 
 const struct sampler_ops sampler_gp = {
@@ -341,6 +318,4 @@ const struct sampler_ops sampler_gp = {
     .options_len = ARRAY_LEN(options),
     .uses_budget = true,
     .suggest = adapted_gp_suggest,
-    .since = ADAPT_RULES,
-    .previous = &plain_gp,
 };

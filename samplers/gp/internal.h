@@ -82,7 +82,7 @@ bool search_point(const struct search *search, double *x_out);
  * trials are pruned and none finishes, the model is too optimistic, so they get a
  * typical target instead.
  *
- * From SWEEP_RULES 3 on, they also stay below the best feasible trial, and a region
+ * They also stay below the best feasible trial, and a region
  * with many of them is excluded whatever the model predicts. */
 
 /* Rows of points: the latest stopped trials, then the latest open ones. */

@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 
 /* Values from before an edit may lie outside the range. They are clamped to this many
@@ -52,8 +53,8 @@ static double share_of(const struct axis *axis, double v)
     }
     double share =
         logscale_warp(axis->warp, (0.5 * scaled - axis->from) * axis->shrink);
-    share = share > -OVERHANG ? share : -OVERHANG;
-    return share < 1 + OVERHANG ? share : 1 + OVERHANG;
+    share = MAX_OF(share, -OVERHANG);
+    return MIN_OF(share, 1 + OVERHANG);
 }
 
 double layout_from(const struct layout *layout, size_t d, double v)

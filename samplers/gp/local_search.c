@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "samplers/relate.h"
 #include "samplers/walk.h"
@@ -48,7 +49,7 @@ static bool take_best(struct local_search *search)
         return false;
     }
     size_t len = search->others.len;
-    search->left -= len < search->left ? len : search->left;
+    search->left -= MIN_OF(len, search->left);
     gp_candidates_score(&search->others, search->scorer);
     size_t best = gp_candidates_best(&search->others);
     if (!(search->others.score[best] > search->score)) {

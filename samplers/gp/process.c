@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 
 /* Added to the variance, so that the deviation is never 0. */
@@ -115,7 +116,7 @@ void process_fini(struct process *process)
 
 static double deviation_of(double variance)
 {
-    return sqrt((variance > 0 ? variance : 0) + VARIANCE_LEAST);
+    return sqrt((MAX_OF(variance, 0)) + VARIANCE_LEAST);
 }
 
 /* The derivative by each number of the sum of weights[i] * covariance with point i;
@@ -194,7 +195,7 @@ static void expect_some(const struct process *process,
         variance[p] = process->variance;
     }
     for (size_t i = 0; i < len; i += DENSE_TILE) {
-        double white[DENSE_TILE * DENSE_TILE] = { 0 };
+        double white[DENSE_TILE * DENSE_TILE] = {};
         process->ops->tile(i + DENSE_TILE, matrix_from(process->transposed, 0, i),
                            correlations, (struct matrix){ white, DENSE_TILE });
         for (size_t k = 0; k < ARRAY_LEN(white); k++) {

@@ -9,6 +9,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 
 enum {
@@ -63,9 +64,9 @@ static size_t cut(const struct ray *ray, const struct gp_prediction *e, double *
     double ends[OBJECTIVES_MAX];
     for (size_t k = 0; k < ray->dims; k++) {
         double z = above(ray, e, k, ray->reached);
-        z = z < 0 ? z : 0;
+        z = MIN_OF(z, 0);
         ends[k] = place_of(ray, e, k, -sqrt(z * z + 2 * NOTHING));
-        end = ends[k] < end ? ends[k] : end;
+        end = MIN_OF(ends[k], end);
     }
     add_cut(cuts, &len, ray->reached);
     add_cut(cuts, &len, end);
@@ -113,7 +114,7 @@ double ray_gain(const struct ray *ray,
     double sum = 0;
     size_t len = cut(ray, expected, cuts);
     for (size_t k = 0; k < ray->dims; k++) {
-        slopes[k] = (struct gp_prediction){ 0 };
+        slopes[k] = (struct gp_prediction){};
         first += log_normal_cdf(above(ray, expected, k, ray->reached), &slope);
     }
     for (size_t part = 0; part + 1 < len; part++) {

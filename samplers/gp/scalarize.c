@@ -10,6 +10,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "core/pareto.h"
 #include "core/spec/logscale.h"
@@ -127,8 +128,8 @@ static void measure(const struct results *results, struct extent *extent)
         double high = -HUGE_VAL;
         for (size_t i = 0; i < results->len; i++) {
             double v = results->rows[i * results->dims + k];
-            low = v < low ? v : low;
-            high = v > high ? v : high;
+            low = MIN_OF(v, low);
+            high = MAX_OF(v, high);
         }
         extent->best[k] = low;
         extent->spread[k] = high > low ? high - low : 1;
@@ -138,7 +139,7 @@ static void measure(const struct results *results, struct extent *extent)
         size_t end = find_end(results, ranks, extent, k);
         for (size_t j = 0; j < results->dims; j++) {
             double v = results->rows[end * results->dims + j];
-            extent->worst[j] = v > extent->worst[j] ? v : extent->worst[j];
+            extent->worst[j] = MAX_OF(v, extent->worst[j]);
         }
     }
 }
@@ -156,11 +157,11 @@ static void draw_ray(const struct suggest_request *request,
     for (size_t k = 0; k < ray->dims; k++) {
         double range = extent->worst[k] - extent->best[k];
         double least = RANGE_LEAST * extent->spread[k];
-        range = range > least ? range : least;
+        range = MAX_OF(range, least);
         double share =
             alone ? (double)(k == output) : -logscale_log(1 - rng_uniform(&rng));
         ray->from[k] = -extent->worst[k] - (alone ? GIVEN : MARGIN) * range;
-        ray->by[k] = range * (share > SHARE_LEAST ? share : SHARE_LEAST);
+        ray->by[k] = range * (MAX_OF(share, SHARE_LEAST));
     }
 }
 
@@ -170,7 +171,7 @@ static double steps_of(const struct ray *ray, const double *row)
     double least = HUGE_VAL;
     for (size_t k = 0; k < ray->dims; k++) {
         double steps = (-row[k] - ray->from[k]) / ray->by[k];
-        least = steps < least ? steps : least;
+        least = MIN_OF(steps, least);
     }
     return least;
 }
@@ -187,7 +188,7 @@ size_t scalarize_objectives(const struct suggest_request *request,
     struct expectations all = { .results = { .rows = rows, .dims = dims },
                                 .rows = rows,
                                 .trials = trials };
-    struct extent extent = { .best = { 0 } };
+    struct extent extent = { .best = {} };
     add_observed(&all, training, processes);
     add_open(&all, data, processes);
     measure(&all.results, &extent);

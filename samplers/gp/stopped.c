@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/sort.h"
 
 enum {
@@ -27,7 +28,7 @@ struct unfinished stopped_and_open(const struct suggest_request *request)
     const struct history *history = request->history;
     int64_t last_step = training_last_step(history, request->history_len);
     size_t width = request->space->len;
-    size_t open = request->open_len < OPEN_MAX ? request->open_len : OPEN_MAX;
+    size_t open = MIN_OF(request->open_len, OPEN_MAX);
     struct unfinished unfinished = {
         .points = mem_alloc_array((STOPPED_MAX + open) * width, sizeof(double))
     };

@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "core/pareto.h"
 #include "samplers/archive.h"
@@ -144,8 +145,8 @@ static void take_results(const struct training_set *training,
         high = isfinite(v) && v > high ? v : high;
     }
     for (size_t i = 0; i < training->len; i++) {
-        double v = out[i] > low ? out[i] : low;
-        v = v < high ? v : high;
+        double v = MAX_OF(out[i], low);
+        v = MIN_OF(v, high);
         out[i] = low <= high ? v : 0;
     }
 }
@@ -182,7 +183,7 @@ void training_set_init(struct training_set *training,
                        const struct history *history,
                        size_t rows)
 {
-    *training = (struct training_set){ 0 };
+    *training = (struct training_set){};
     if (rows == 0) {
         return;
     }

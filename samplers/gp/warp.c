@@ -9,6 +9,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "core/spec/logscale.h"
 
@@ -47,12 +48,12 @@ static void press_worse(size_t len, double *targets)
     double middle = median_of(targets, len);
     double most = targets[0];
     for (size_t i = 1; i < len; i++) {
-        most = targets[i] > most ? targets[i] : most;
+        most = MAX_OF(targets[i], most);
     }
     double size = most - middle > 0 ? most - middle : 1;
     for (size_t i = 0; i < len; i++) {
         double z = (targets[i] - middle) / size;
-        z = z < -1e300 ? -1e300 : z;
+        z = MAX_OF(-1e300, z);
         targets[i] = z < 0 ? -logscale_log(1 - z) : z;
     }
 }
@@ -86,7 +87,7 @@ static double likelihood(const struct powers *powers, int power)
     }
     double len = (double)powers->len;
     double variance = squares / len - sum / len * (sum / len);
-    return -0.5 * len * logscale_log(variance > 1e-12 ? variance : 1e-12)
+    return -0.5 * len * logscale_log(MAX_OF(variance, 1e-12))
            + ((double)power / POWER_PARTS - 1) * powers->stretch;
 }
 
@@ -148,7 +149,7 @@ void warp_pareto(size_t len, double *targets)
 {
     double most = targets[0];
     for (size_t i = 1; i < len; i++) {
-        most = targets[i] > most ? targets[i] : most;
+        most = MAX_OF(targets[i], most);
     }
     double *AUTO_FREE far = mem_alloc_array(len, sizeof *far);
     size_t far_len = 0;
@@ -159,7 +160,7 @@ void warp_pareto(size_t len, double *targets)
     double size = far_len > 0 ? median_of(far, far_len) : 1;
     for (size_t i = 0; i < len; i++) {
         double z = (most - targets[i]) / size / FAR;
-        targets[i] = z > 1 ? -1 - logscale_log(z < 1e300 ? z : 1e300) : -z;
+        targets[i] = z > 1 ? -1 - logscale_log(MIN_OF(z, 1e300)) : -z;
     }
     (void)standardise(len, targets);
 }
@@ -173,7 +174,7 @@ double warp_constraint(size_t len, double *slack)
     double size = median_of(sizes, len);
     size = size > 0 ? size : 1;
     for (size_t i = 0; i < len; i++) {
-        double far = sizes[i] / size < 1e300 ? sizes[i] / size : 1e300;
+        double far = MIN_OF(sizes[i] / size, 1e300);
         slack[i] = slack[i] < 0 ? -logscale_log(1 + far) : logscale_log(1 + far);
     }
     struct shift shift = standardise(len, slack);

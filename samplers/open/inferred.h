@@ -18,7 +18,6 @@ typedef enum err_code (*suggest_fn)(const struct suggest_request *request,
  * conditions. Parameters that these make inactive get random values, in case the
  * program asks for them after all. The copy keeps its address as long as the history
  * exists. */
-MUST_USE
 enum err_code inferred_suggest(suggest_fn suggest,
                                const struct suggest_request *request,
                                double *x_out,

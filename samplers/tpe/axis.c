@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 
 struct item {
@@ -139,16 +140,16 @@ double axis_value(const struct axis *axis, double coordinate)
     if (axis->rank_of != NULL) {
         double last = (double)(axis->space->params[axis->param].items_len - 1);
         double rank = nearbyint(scaled);
-        rank = rank < 0 ? 0 : rank;
-        return axis->by_rank[(size_t)(rank > last ? last : rank)];
+        rank = MAX_OF(0, rank);
+        return axis->by_rank[(size_t)(MIN_OF(last, rank))];
     }
     double v = axis->log ? logscale_exp(scaled) : scaled;
     if (axis->kind != AXIS_REAL) {
         return space_snap(axis->space, axis->param, v);
     }
     const struct param *param = &axis->space->params[axis->param];
-    v = v < param->low ? param->low : v;
-    return v > param->high ? param->high : v;
+    v = MAX_OF(param->low, v);
+    return MIN_OF(param->high, v);
 }
 
 bool axis_knows(const struct axis *axis, double v)

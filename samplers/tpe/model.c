@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 #include "samplers/relate.h"
 #include "samplers/tpe/internal.h"
@@ -29,23 +30,6 @@ enum {
 
 /* ---- groups ---- */
 
-/* Tells parameters apart by the trials in which they were active, as sweeps of the
- * first editions do: trials that were taken back do not count. */
-static uint64_t activity_then(const struct suggest_request *request,
-                              const struct split *split,
-                              size_t i)
-{
-    const double *x = request->history->x[i];
-    uint64_t hash = 1;
-    for (size_t r = 0; r < split->below_len; r++) {
-        hash = hash * 0x5851f42d4c957f2du + (isnan(x[split->below[r]]) ? 2 : 1);
-    }
-    for (size_t r = 0; r < split->above_len; r++) {
-        hash = hash * 0x5851f42d4c957f2du + (isnan(x[split->above[r]]) ? 2 : 1);
-    }
-    return hash;
-}
-
 static bool has_conditions(const struct space *space)
 {
     for (size_t i = 0; i < space->len; i++) {
@@ -58,7 +42,6 @@ static bool has_conditions(const struct space *space)
 
 /* Parameters that are in the same group have the same number. */
 static void classes(const struct suggest_request *request,
-                    const struct split *split,
                     const struct model_settings *settings,
                     uint64_t *class_of)
 {
@@ -70,8 +53,7 @@ static void classes(const struct suggest_request *request,
         } else if (!apart) {
             class_of[i] = 0;
         } else {
-            class_of[i] = request->space->old_rules ? activity_then(request, split, i)
-                                                    : activity[i];
+            class_of[i] = activity[i];
         }
     }
 }
@@ -127,11 +109,10 @@ static bool is_open_seen(const struct group *group, const double *x)
 }
 
 /* How many of n trials count: the newest `most`, once there are half as many more. So
- * a search spreads out first and forgets later. In sweeps of the first editions all do.
- */
-static size_t at_most(const struct model *model, size_t n, size_t most)
+ * a search spreads out first and forgets later. */
+static size_t at_most(size_t n, size_t most)
 {
-    return model->request->space->old_rules || n <= most + most / 2 ? n : most;
+    return n <= most + most / 2 ? n : most;
 }
 
 /* Writes the newest of these rows that say something about the group, oldest first, and
@@ -144,8 +125,8 @@ static size_t newest_seen(const struct group *group,
                           uint32_t *out)
 {
     double *const *columns = model->request->history->x;
-    size_t oldest = len - at_most(model, len, REACH * most);
-    size_t wanted = at_most(model, len, most);
+    size_t oldest = len - at_most(len, REACH * most);
+    size_t wanted = at_most(len, most);
     size_t from = len;
     for (size_t found = 0; from > oldest && found < wanted; from--) {
         found += is_seen(group, columns, rows[from - 1]);
@@ -216,8 +197,8 @@ static void make_above(struct group *group,
                        void *memory)
 {
     const struct suggest_request *request = model->request;
-    size_t room = at_most(model, split->above_len, ABOVE_MAX)
-                  + at_most(model, split->failed_len, FAILED_MAX);
+    size_t room =
+        at_most(split->above_len, ABOVE_MAX) + at_most(split->failed_len, FAILED_MAX);
     uint32_t *AUTO_FREE rows = mem_realloc_array(NULL, room, sizeof *rows);
     const double **AUTO_FREE points =
         mem_alloc_array(request->open_len, sizeof(const double *));
@@ -228,9 +209,7 @@ static void make_above(struct group *group,
                                  .finer = 1 };
     from.rows_len =
         newest_seen(group, model, split->above, split->above_len, ABOVE_MAX, rows);
-    if (request->failures_teach) {
-        add_failed(group, model, split, &from, rows);
-    }
+    add_failed(group, model, split, &from, rows);
     for (size_t i = 0; i < request->open_len; i++) {
         points[from.points_len] = request->open + i * request->space->len;
         from.points_len += is_open_seen(group, points[from.points_len]);
@@ -242,15 +221,13 @@ static void make_above(struct group *group,
 
 /* ---- the whole ---- */
 
-static void make_groups(struct model *model,
-                        const struct split *split,
-                        const struct model_settings *settings)
+static void make_groups(struct model *model, const struct model_settings *settings)
 {
     const struct suggest_request *request = model->request;
     size_t len = request->space->len;
     uint64_t *AUTO_FREE class_of = mem_alloc_array(len, sizeof *class_of);
     bool *AUTO_FREE placed = mem_alloc_array(len, sizeof *placed);
-    classes(request, split, settings, class_of);
+    classes(request, settings, class_of);
     for (size_t i = 0; i < len; i++) {
         if (placed[i] || model->axes[i].kind == AXIS_FIXED) {
             continue;
@@ -266,10 +243,9 @@ static void
 make_densities(struct model *model, const struct split *split, double prior_weight)
 {
     size_t below = split->below_len;
-    size_t above = at_most(model, split->above_len, ABOVE_MAX)
-                   + at_most(model, split->failed_len, FAILED_MAX)
-                   + model->request->open_len;
-    size_t most = below > above ? below : above;
+    size_t above = at_most(split->above_len, ABOVE_MAX)
+                   + at_most(split->failed_len, FAILED_MAX) + model->request->open_len;
+    size_t most = MAX_OF(below, above);
     size_t bytes = parzen_score_bytes(most, model->candidates);
     for (size_t g = 0; g < model->groups_len; g++) {
         const struct group *group = &model->groups[g];
@@ -306,14 +282,11 @@ void model_init(struct model *model,
     }
     model->good =
         (double)split->below_len / (double)(split->below_len + split->above_len);
-    model->success.len = 1;
-    if (request->failures_teach) {
-        success_model_init(&model->success, model->axes, request->history, split);
-        if (request->trial % DOUBT_EVERY == 0) {
-            success_model_retest(&model->success);
-        }
+    success_model_init(&model->success, model->axes, request->history, split);
+    if (request->trial % DOUBT_EVERY == 0) {
+        success_model_retest(&model->success);
     }
-    make_groups(model, split, settings);
+    make_groups(model, settings);
     make_densities(model, split, settings->prior_weight);
 }
 

@@ -107,7 +107,7 @@ void split_init(struct split *split,
                 size_t rows,
                 double gamma)
 {
-    *split = (struct split){ 0 };
+    *split = (struct split){};
     ASSERT(rows <= UINT32_MAX);
     list_failed(split, history, rows);
     size_t n = 0;
@@ -118,8 +118,8 @@ void split_init(struct split *split,
         return;
     }
     size_t want = split_share(n, gamma);
-    uint32_t best[SPLIT_BELOW_MAX] = { 0 };
-    uint32_t rank[SPLIT_BELOW_MAX] = { 0 };
+    uint32_t best[SPLIT_BELOW_MAX] = {};
+    uint32_t rank[SPLIT_BELOW_MAX] = {};
     want = best_rows(history, rows, want, best, rank);
     split->below = mem_alloc_array(want, sizeof(uint32_t));
     split->rank = mem_alloc_array(want, sizeof(uint32_t));

@@ -11,6 +11,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "core/pareto.h"
 #include "samplers/archive.h"
 
@@ -76,7 +77,7 @@ static size_t take_front(const struct group *group,
             rows[front.len++] = group->rows[i];
         }
     }
-    want = want < front.len ? want : front.len;
+    want = MIN_OF(want, front.len);
     pareto_reference(front, reference);
     pareto_select(front, reference, want, best);
     for (size_t i = 0; i < want; i++) {
@@ -102,7 +103,7 @@ best_fronts(const struct history *history, size_t rows, size_t want, uint32_t *b
         }
     }
     pareto_ranks((struct results){ losses, group.len, dims }, ranks);
-    want = want < group.len ? want : group.len;
+    want = MIN_OF(want, group.len);
     size_t len = 0;
     for (uint32_t rank = 0; len < want; rank++) {
         len += take_front(&group, ranks, rank, want - len, best + len);
@@ -117,7 +118,7 @@ static double most_missed(const struct history *history, size_t rows)
     double most = 0;
     for (size_t row = 0; row < rows; row++) {
         double by = split_counts(history, row, rows) ? archive_missed(history, row) : 0;
-        most = by > most ? by : most;
+        most = MAX_OF(by, most);
     }
     return most;
 }

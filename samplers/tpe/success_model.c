@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 #include "samplers/tpe/internal.h"
 
@@ -58,8 +59,8 @@ static uint8_t bin_of(const struct axis *axis, double place)
     }
     double most = BINS - 1;
     double bin = 1 + (axis->kind == AXIS_CHOICE ? place : place * most);
-    bin = bin < 1 ? 1 : bin;
-    return (uint8_t)(bin < most ? bin : most);
+    bin = MAX_OF(1, bin);
+    return (uint8_t)(MIN_OF(bin, most));
 }
 
 /* ---- trials ---- */
@@ -197,8 +198,8 @@ static double gain_by_bins(const struct growth *growth,
                            struct tally total,
                            size_t param)
 {
-    uint32_t all[BINS] = { 0 };
-    uint32_t failed[BINS] = { 0 };
+    uint32_t all[BINS] = {};
+    uint32_t failed[BINS] = {};
     const uint8_t *bin = growth->bins + param * growth->stride;
     for (size_t i = part->from; i < part->to; i++) {
         uint16_t row = growth->order[i];
@@ -207,7 +208,7 @@ static double gain_by_bins(const struct growth *growth,
     }
     bool choice = growth->axes[param].kind == AXIS_CHOICE;
     double least = entropy(growth, total);
-    struct tally left = { 0 };
+    struct tally left = {};
     for (size_t b = 0; b < BINS; b++) {
         if (all[b] == 0) {
             continue;
@@ -215,7 +216,7 @@ static double gain_by_bins(const struct growth *growth,
         left.all = choice ? all[b] : left.all + all[b];
         left.failed = choice ? failed[b] : left.failed + failed[b];
         double rest = entropy_after_cut(growth, total, left);
-        least = rest < least ? rest : least;
+        least = MIN_OF(rest, least);
     }
     return entropy(growth, total) - least;
 }
@@ -271,8 +272,8 @@ cut_of(const struct growth *growth, const struct part *part, size_t param)
     const struct tally total = count(growth, part);
     bool choice = growth->axes[param].kind == AXIS_CHOICE;
     struct cut best = { .param = param };
-    struct tally left = { 0 };
-    struct tally left_of = { 0 }; /* the best cut, behind row `at` */
+    struct tally left = {};
+    struct tally left_of = {}; /* the best cut, behind row `at` */
     size_t at = 0;
     for (size_t i = 0; i < len; i++) {
         left.all++;
@@ -288,7 +289,7 @@ cut_of(const struct growth *growth, const struct part *part, size_t param)
             at = i;
             left_of = left;
         }
-        left = choice ? (struct tally){ 0 } : left;
+        left = choice ? (struct tally){} : left;
     }
     if (best.gain > 0 && !choice) {
         mix(&best, rows, at, total, left_of);
@@ -318,7 +319,7 @@ find_cut(const struct growth *growth, const struct part *part, struct cut *cut_o
         if (growth->axes[p].kind != AXIS_FIXED) {
             double gain = gain_by_bins(growth, part, total, p);
             best = gain > most ? p : best;
-            most = gain > most ? gain : most;
+            most = MAX_OF(gain, most);
         }
     }
     if (best == growth->axes_len) {
@@ -374,7 +375,7 @@ static void grow(struct growth *growth)
     add_leaf(growth, &parts[0], 0.5);
     success->len = 1;
     for (size_t i = 0; i < success->len && success->len + 2 <= SUCCESS_NODES_MAX; i++) {
-        struct cut cut = { 0 };
+        struct cut cut = {};
         if (parts[i].depth == SUCCESS_DEPTH_MAX || !find_cut(growth, &parts[i], &cut)) {
             continue;
         }
@@ -482,7 +483,7 @@ static void predict_batch(const struct success_model *success,
                           double *out)
 {
     double part[SUCCESS_NODES_MAX][TOGETHER] = { { 0 } };
-    double sum[TOGETHER] = { 0 };
+    double sum[TOGETHER] = {};
     for (size_t i = 0; i < n; i++) {
         part[0][i] = 1;
     }
@@ -523,7 +524,7 @@ void success_log_probability(const struct success_model *success,
                              double *out)
 {
     for (size_t i = 0; i < n; i += TOGETHER) {
-        size_t some = n - i < TOGETHER ? n - i : TOGETHER;
+        size_t some = MIN_OF(n - i, TOGETHER);
         predict_batch(success, axes, dims, some, points + i * dims, out + i);
     }
 }

@@ -14,6 +14,7 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 #include "core/spec/space.h"
 #include "samplers/fresh.h"
@@ -90,7 +91,7 @@ static bool is_starting(const struct suggest_request *request,
                         double startup_trials)
 {
     size_t learned = split->below_len + split->above_len;
-    size_t failed = request->failures_teach ? split->failed_len : 0;
+    size_t failed = split->failed_len;
     return learned < (failed > 0 ? 1 : LEARNED_MIN)
            || (double)(learned + failed + request->open_len) < startup_trials;
 }
@@ -115,7 +116,7 @@ static bool suggest_learned(const struct suggest_request *request,
     for (size_t round = 0; round < ROUNDS_MAX && !found; round++) {
         found = model_suggest(&model, x_out);
     }
-    found = found || (!request->space->old_rules && walk_repair(request, x_out));
+    found = found || walk_repair(request, x_out);
     model_fini(&model);
     return found;
 }
@@ -125,8 +126,8 @@ static bool suggest_learned(const struct suggest_request *request,
 /* Half of it, because ranges may overflow. A value may be from before an edit. */
 static double on_scale(const struct param *param, double v)
 {
-    v = v < param->low ? param->low : v;
-    v = v > param->high ? param->high : v;
+    v = MAX_OF(param->low, v);
+    v = MIN_OF(param->high, v);
     return 0.5 * (param->log ? logscale_log(v) : v);
 }
 
@@ -159,14 +160,14 @@ static double distance(const struct suggest_request *request,
             double there = request->history->x[i][split->failed[f]];
             sum += apart(request->space, i, x[i], there);
         }
-        least = sum < least ? sum : least;
+        least = MIN_OF(sum, least);
     }
     for (size_t k = newest_of(request->open_len); k < request->open_len; k++) {
         double sum = 0;
         for (size_t i = 0; i < len; i++) {
             sum += apart(request->space, i, x[i], request->open[k * len + i]);
         }
-        least = sum < least ? sum : least;
+        least = MIN_OF(sum, least);
     }
     return least;
 }
@@ -182,7 +183,7 @@ static enum err_code start_point(const struct suggest_request *request,
     enum err_code code = fresh_point(request, RNG_STARTUP, x_out, err);
     bool first = request->trial < FIRST && request->open_len > 0;
     bool spread = split->below_len == 0 && (split->failed_len > 0 || first);
-    if (code != ERR_OK || !request->failures_teach || !spread) {
+    if (code != ERR_OK || !spread) {
         return code;
     }
     size_t len = request->space->len;

@@ -16,6 +16,7 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 /* An observation and its place in the order given. */
 struct place {
@@ -41,13 +42,13 @@ size_t widths_bins(size_t m, size_t finer)
 static double clip(double gap, size_t bins)
 {
     double least = 1 / (double)bins;
-    double wide = gap < least ? least : gap;
-    return wide > 1 ? 1 : wide;
+    double wide = MAX_OF(least, gap);
+    return MIN_OF(1, wide);
 }
 
 static double alone(double z)
 {
-    return z > 1 - z ? z : 1 - z;
+    return MAX_OF(z, 1 - z);
 }
 
 static size_t bin_of(const struct bins *bins, double z)
@@ -79,15 +80,15 @@ static bool fill_bins(const double *z, size_t n, struct bins *bins)
         bins->used[at / 64] |= (uint64_t)1 << at % 64;
         bins->first[at] += ((uint32_t)i - bins->first[at]) * (z[i] < least);
         bins->last[at] += ((uint32_t)i - bins->last[at]) * (z[i] >= greatest);
-        bins->least[at] = z[i] < least ? z[i] : least;
-        bins->greatest[at] = z[i] > greatest ? z[i] : greatest;
+        bins->least[at] = MIN_OF(z[i], least);
+        bins->greatest[at] = MAX_OF(z[i], greatest);
     }
     return true;
 }
 
 static void widen(double *sigma, double gap, size_t bins)
 {
-    *sigma = clip(gap > *sigma ? gap : *sigma, bins);
+    *sigma = clip(MAX_OF(gap, *sigma), bins);
 }
 
 /* Gives those beside gaps of more than a bin their widths. */
@@ -133,7 +134,7 @@ sorted_widths(const double *z, size_t n, size_t m, size_t bins, double *sigma)
     for (size_t i = 0; i < len; i++) {
         double left = i > 0 ? places[i].z - places[i - 1].z : 0;
         double right = i + 1 < len ? places[i + 1].z - places[i].z : 0;
-        double gap = left > right ? left : right;
+        double gap = MAX_OF(left, right);
         sigma[places[i].index] = clip(gap, bins);
     }
 }

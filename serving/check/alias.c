@@ -142,7 +142,7 @@ enum err_code alias_find_rollback(const struct where *where,
     return code;
 }
 
-/* Coordinators of the first release ignore `replaces`, so the client checks too. */
+/* The store checks `replaces` too, but does not say where the alias has moved. */
 static enum err_code check_holder(const struct where *where,
                                   const struct model_ref *ref,
                                   const char *alias,

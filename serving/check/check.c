@@ -363,8 +363,8 @@ warn_by_position(struct check *check, const struct side *side, const struct side
                                  && matching(peer) != MATCHING_BY_POSITION;
     AUTO_HELD_OUT struct held_out file = { .reader = NULL };
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(TEXT_BYTES_MAX);
-    struct err err = { 0 };
-    CLEANUP(map_str_fini) struct map_str inputs = { 0 };
+    struct err err = {};
+    CLEANUP(map_str_fini) struct map_str inputs = {};
     table_inputs_index(signature, &inputs);
     if (!is_in_doubt || map_str_len(&inputs) > 0) {
         return;
@@ -461,7 +461,7 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
         code =
             result_files_read(look, sides[i]->run, measure, i, &sides[i]->summary, err);
         if (code != ERR_OK) {
-            err_wrap(err, "%s cannot be evaluated", names[i]);
+            (void)err_wrap(err, "%s cannot be evaluated", names[i]);
         }
     }
     code = code == ERR_OK ? read_label(check, err) : code;
@@ -470,12 +470,12 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
         if (json_flag(check->own.summary, "unlabelled")) {
             code = count_unlabelled(check, err);
         } else if (code == ERR_INVALID && check->task_metric < METRIC_NR) {
-            err_wrap(err, "%s was not measured", metric_name(check->task_metric));
+            (void)err_wrap(err, "%s was not measured", metric_name(check->task_metric));
         } else if (code != ERR_OK && !is_served && check->conditions.len == 0) {
             AUTO_FREE char *cause = mem_strdup(err->msg);
-            err_set(err, code,
-                    "%s; to store only a reference for drift, pass --label none",
-                    cause);
+            (void)err_set(err, code,
+                          "%s; to store only a reference for drift, pass --label none",
+                          cause);
         }
     }
     for (size_t i = 0; i < len && code == ERR_OK; i++) {
@@ -499,8 +499,7 @@ enum err_code check_evaluate(struct check *check, bool is_remote, struct err *er
     if (evaluations_run(check, is_remote, err) != ERR_OK) {
         return err->code;
     }
-    return check->has_only_metrics ? evaluations_read_metrics(check, err)
-                                   : compute_metrics(check, err);
+    return compute_metrics(check, err);
 }
 
 /* ---- keeping ---- */
@@ -697,9 +696,7 @@ static enum err_code report_result(const struct check *check, struct err *err)
              json_pairs(json_object_get(result, metrics), "key", "value"));
     json_copy_member(result, "passed", request, "passed");
     json_copy_member(result, "run_id", request, "run_id");
-    enum err_code code =
-        where_track(check->config.where, EP_VERSION_CHECK, request, &response, err);
-    return code == ERR_UNSUPPORTED ? ERR_OK : code; /* an older coordinator */
+    return where_track(check->config.where, EP_VERSION_CHECK, request, &response, err);
 }
 
 static void warn_not_compared(struct check *check)

@@ -58,7 +58,6 @@ struct check_trial_config {
     bool is_remote;                        /* agents elsewhere need the files sent */
     const struct check_trial_step *step;   /* NULL: none */
     const char *experiment; /* in a home with users; NULL: the caller's private one */
-    bool has_only_metrics;  /* the command of outdated agents, without result files */
 };
 
 /* In a step, before check_trial_begin: sets `key` and `earlier`, and also `run` if the
@@ -67,19 +66,17 @@ enum err_code check_trial_find(const struct where *where,
                                const char *version,
                                const struct check_trial_config *config,
                                struct check_trial *out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
-/* Submits the sweep. A coordinator must be running. ERR_VERSION: it or all its agents
- * are too old. */
+/* Submits the sweep. A coordinator must be running. */
 enum err_code check_trial_begin(const struct where *where,
                                 const struct check_trial_config *config,
                                 struct check_trial *out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* Finds the run once the sweep has stopped. ERR_STATE with the last error line if
  * the trial failed, or ERR_INVALID if that was due to its input. */
-enum err_code check_trial_end(const struct where *where,
-                              struct check_trial *trial,
-                              struct err *err) MUST_USE;
+enum err_code
+check_trial_end(const struct where *where, struct check_trial *trial, struct err *err);
 
 /* Whether an earlier evaluation still has its results, and used the same data and
  * class (as in model_folder). */
@@ -128,9 +125,8 @@ struct evaluate_config {
 
 /* Rows without a label and rows that the model rejects are counted, and the first few
  * are logged. Any other failure of the model is an error. */
-enum err_code evaluate(const struct evaluate_config *config,
-                       struct metrics *out,
-                       struct err *err) MUST_USE;
+enum err_code
+evaluate(const struct evaluate_config *config, struct metrics *out, struct err *err);
 
 /* The value of a text from reader_label; owned. */
 json_t *evaluate_parse_label(struct str text) MUST_USE;
@@ -158,12 +154,12 @@ struct served {
 void served_fini(struct served *served);
 
 /* Joins the labels to the sampled rows, and sets the check's label and data. */
-enum err_code served_prepare(struct check *check, struct err *err) MUST_USE;
+enum err_code served_prepare(struct check *check, struct err *err);
 /* Adds the labelled predictions as the first version. */
 void served_measure(const struct served *served, struct measure *measure);
 /* Stores the result as a run, or warns if the caller may not. Needs the coordinator of
  * the baseline's evaluation, which it removes. */
-enum err_code served_record(struct check *check, struct err *err) MUST_USE;
+enum err_code served_record(struct check *check, struct err *err);
 
 /* ---- check.c: evaluates a model version on labelled data, optionally against a
  * baseline, and moves an alias to it if all requirements hold. Blocking.
@@ -223,8 +219,7 @@ struct check_config {
     const struct check_trial_step *step;
     bool overrides_rollback;
     bool defers_alias; /* record the result, but neither move nor request the alias */
-    /* Blocks until the sweep has stopped running. ERR_VERSION: all agents are too
-     * old. */
+    /* Blocks until the sweep has stopped running. */
     enum err_code (*wait)(void *ctx, const char *sweep, struct err *err);
     void *ctx;
 };
@@ -245,7 +240,6 @@ struct check {
     struct measure_report report;   /* its warnings include those of the trials */
     /* The version alone, if the baseline rejects rows that it predicts; else zeroed. */
     struct measure_report all_rows;
-    bool has_only_metrics; /* outdated agents evaluated, and kept no predictions */
     VEC(struct condition) conditions;
     bool passed;     /* all of them hold, and there are some */
     bool moved;      /* this check has moved the alias */
@@ -256,18 +250,17 @@ struct check {
 };
 
 /* Instead of the three steps: only parses the requirements and the alias. No I/O. */
-enum err_code check_validate(struct check *check, struct err *err) MUST_USE;
+enum err_code check_validate(struct check *check, struct err *err);
 
 /* Resolves the versions, parses the requirements and opens the data, so that mistakes
  * are found before a trial starts. */
-enum err_code check_prepare(struct check *check, struct err *err) MUST_USE;
+enum err_code check_prepare(struct check *check, struct err *err);
 /* Runs the evaluations as trials, which needs a running coordinator, and computes the
  * metrics. is_remote: its agents may be on other machines. */
-enum err_code
-check_evaluate(struct check *check, bool is_remote, struct err *err) MUST_USE;
+enum err_code check_evaluate(struct check *check, bool is_remote, struct err *err);
 /* Tags the versions with their results, applies the requirements, and moves the alias
  * or requests it. */
-enum err_code check_record(struct check *check, struct err *err) MUST_USE;
+enum err_code check_record(struct check *check, struct err *err);
 /* "passed: …", or "failed: …" with the requirements that do not hold; owned. */
 char *check_verdict(const struct check *check) MUST_USE;
 void check_fini(struct check *check);
@@ -298,10 +291,9 @@ json_t *check_json(const struct check *check) MUST_USE;
 /* Appends the row's line of predictions.jsonl. */
 void result_files_format_row(const struct measure_row *row, struct strbuf *out);
 /* Creates predictions.jsonl. */
+enum err_code result_files_create(const char *dir, int *fd_out, struct err *err);
 enum err_code
-result_files_create(const char *dir, int *fd_out, struct err *err) MUST_USE;
-enum err_code
-result_files_finish(const char *dir, const json_t *summary, struct err *err) MUST_USE;
+result_files_finish(const char *dir, const json_t *summary, struct err *err);
 
 /* Whether both files of the run are stored. */
 bool result_files_exist(struct look *look, const char *run);
@@ -310,7 +302,7 @@ enum err_code result_files_read_json(struct look *look,
                                      const char *run,
                                      const char *name,
                                      json_t **out,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 /* Waits for both files, adds the run's rows to a version of the measure, and returns
  * evaluation.json. */
 enum err_code result_files_read(struct look *look,
@@ -318,6 +310,6 @@ enum err_code result_files_read(struct look *look,
                                 struct measure *measure,
                                 size_t version,
                                 json_t **summary_out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 #endif

@@ -110,11 +110,6 @@ static void add_step(const struct check_trial_step *step, struct strbuf *out)
 /* Values are parameters, because braces in the command itself would be placeholders. */
 static void add_command(const struct check_trial_config *config, struct strbuf *out)
 {
-    if (config->has_only_metrics) {
-        strbuf_adds(out,
-                    INTERNAL_CHECK_COMMAND "'" DATA_FOLDER "/{data}', '{label}']\n");
-        return;
-    }
     strbuf_adds(out, INTERNAL_CHECK_RESULTS "'{artifacts}', ");
     if (config->measure->task != TASK_ANY) {
         strbuf_addf(out, "--task=%s, ", task_name(config->measure->task));
@@ -184,34 +179,6 @@ static void write_file(const struct check_trial_config *config,
     }
 }
 
-/* The check would wait for ever if only outdated agents are connected. */
-static enum err_code
-check_agents(const struct where *where, const char *sweep, struct err *err)
-{
-    AUTO_JSON json_t *state = NULL;
-    IGNORE_ERR(where_explain(where, sweep, NULL, &state, NULL), "the check waits then");
-    const json_t *reason = json_array_get(json_object_get(state, "reasons"), 0);
-    if (strcmp(json_text(reason, "code"), "outdated") != 0) {
-        return ERR_OK;
-    }
-    AUTO_JSON json_t *response = NULL;
-    const struct ev_steer stop = { .verb = STEER_STOP,
-                                   .sweep = sweep,
-                                   .cause = "the agents are outdated" };
-    IGNORE_ERR(where_steer(where, &stop, NULL, &response, NULL),
-               "it stays queued then");
-    return err_set(err, ERR_VERSION, "cannot start the evaluation: %s; %s",
-                   json_text(reason, "text"), json_text(reason, "change"));
-}
-
-/* One from before schema 8 lacks this endpoint, and would reject the sweep file. */
-static bool is_coordinator_outdated(const struct where *where)
-{
-    AUTO_JSON json_t *request = json_object();
-    AUTO_JSON json_t *response = NULL;
-    return where_track(where, EP_WHOAMI, request, &response, NULL) == ERR_UNSUPPORTED;
-}
-
 /* The coordinator joins a running sweep with the same key. An earlier one that has
  * ended is of no use, or check_trial_find would have returned its run. */
 static enum err_code submit_step(const struct where *where,
@@ -256,10 +223,6 @@ enum err_code check_trial_begin(const struct where *where,
     AUTO_FREE char *project = NULL;
     AUTO_JSON json_t *response = NULL;
     AUTO_PRIVATE_EXPERIMENT struct private_experiment experiment = { .name = NULL };
-    if (!config->has_only_metrics && is_coordinator_outdated(where)) {
-        return err_set(err, ERR_VERSION,
-                       "the coordinator is too old for this evaluation: upgrade it");
-    }
     const char *env = NULL;
     if (model_folder_env(config->folder, config->env, &env, err) != ERR_OK
         || (config->step == NULL
@@ -289,7 +252,7 @@ enum err_code check_trial_begin(const struct where *where,
         return code;
     }
     out->sweep = mem_strdup(json_text(response, "id"));
-    return check_agents(where, out->sweep, err);
+    return ERR_OK;
 }
 
 /* ---- results ---- */
@@ -373,9 +336,6 @@ enum err_code check_trial_find(const struct where *where,
     AUTO_JSON json_t *args = json_object_with("filter", filter);
     json_put_bool(args, "own", true); /* another user could have forged the key */
     enum err_code code = look_query(look, "search", args, &found, err);
-    if (code == ERR_USAGE) { /* a released coordinator, which has no users */
-        code = look_ask(look, "search", "filter", filter, &found, err);
-    }
     const char *sweep =
         json_str(json_array_get(json_object_get(found, "runs"), 0), "run_id");
     if (sweep == NULL) {

@@ -87,14 +87,15 @@ static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
             ? evaluate_parse_label(reader_label(e->file.reader, at))
             : json_null();
     AUTO_JSON json_t *prediction = NULL;
-    struct err why = { 0 };
-    struct err cause = { 0 };
+    struct err why = {};
+    struct err cause = {};
     if (reply->code != ERR_OK) {
-        err_set(&why, reply->code, "%.*s", STR_ARG(reply->text));
+        (void)err_set(&why, reply->code, "%.*s", STR_ARG(reply->text));
     } else if (json_parse(reply->text.ptr, reply->text.len, &prediction, NULL)
                != ERR_OK) {
-        err_set(&why, ERR_INVALID, "the prediction is not finite or not JSON: %.*s",
-                STR_ARG(str_head(reply->text, 80)));
+        (void)err_set(&why, ERR_INVALID,
+                      "the prediction is not finite or not JSON: %.*s",
+                      STR_ARG(str_head(reply->text, 80)));
     }
     const struct measure_row row = { .line = e->chunk->at.ptr[at],
                                      .label = label,
@@ -111,7 +112,8 @@ static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
         e->config->log("line %zu is rejected: %s", row.line,
                        e->file.label != NULL ? cause.msg : why.msg);
         if (e->rejected == 1) {
-            err_set(&e->first_rejection, ERR_STATE, "line %zu: %s", row.line, why.msg);
+            (void)err_set(&e->first_rejection, ERR_STATE, "line %zu: %s", row.line,
+                          why.msg);
         }
     }
 }
@@ -230,7 +232,7 @@ static void submit_next(struct evaluation *e)
             end(e, code);
             return;
         }
-        struct err err = { 0 };
+        struct err err = {};
         e->sent = vec_pop(&e->left);
         if (read_request(e, &err) == ERR_OK) {
             predict(e);

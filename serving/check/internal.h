@@ -14,11 +14,10 @@
 #define ALIAS_ANY_HOLDER INT64_C(-1)
 
 /* ERR_INVALID if the registry would refuse the name. */
-enum err_code alias_validate(const char *alias, struct err *err) MUST_USE;
+enum err_code alias_validate(const char *alias, struct err *err);
 /* For an alias that no version has: ERR_NOTFOUND if the model has a similar one. */
-enum err_code alias_check_spelling(const struct model_ref *ref,
-                                   const char *alias,
-                                   struct err *err) MUST_USE;
+enum err_code
+alias_check_spelling(const struct model_ref *ref, const char *alias, struct err *err);
 
 /* Sets *out (owned) to a description if the version, or another of the same model,
  * has had the alias, and something other than a check has moved or removed it since.
@@ -27,7 +26,7 @@ enum err_code alias_find_rollback(const struct where *where,
                                   const json_t *version,
                                   const char *alias,
                                   char **out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 /* All borrowed. */
 struct alias_change {
@@ -44,23 +43,19 @@ struct alias_change {
 enum err_code alias_move(const struct where *where,
                          const struct alias_change *change,
                          json_t **request_out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* ---- evaluations.c: runs the trials of a check's versions. Blocking. */
 
 /* Fetches the version's files, unless it has them. Only such a version is evaluated. */
-enum err_code evaluations_open_model(struct check *check,
-                                     struct side *side,
-                                     struct err *err) MUST_USE;
+enum err_code
+evaluations_open_model(struct check *check, struct side *side, struct err *err);
 /* Borrows from both. */
 struct check_trial_config
 evaluations_config(const struct check *check, const struct side *side, bool is_remote);
 
-/* Sets each version's `run`, and check->has_only_metrics if the agents are outdated. */
-enum err_code
-evaluations_run(struct check *check, bool is_remote, struct err *err) MUST_USE;
-/* Fills in the report from the metrics that each trial has computed itself. */
-enum err_code evaluations_read_metrics(struct check *check, struct err *err) MUST_USE;
+/* Sets each version's `run`. */
+enum err_code evaluations_run(struct check *check, bool is_remote, struct err *err);
 
 /* ---- held_out.c: opens a file of labelled rows with the reader of `winnow score`, and
  * chooses its label column. Blocking. */
@@ -82,7 +77,7 @@ enum err_code held_out_open(const char *path,
                             const struct table_options *options,
                             const char *label,
                             struct held_out *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* Zeroed structs are allowed. */
 void held_out_close(struct held_out *file);
 #define AUTO_HELD_OUT CLEANUP(held_out_close)

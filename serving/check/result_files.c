@@ -100,9 +100,7 @@ check_uploaded(const json_t *file, const char *run, const char *name, struct err
 {
     if (file == NULL) {
         return err_set(err, ERR_STATE,
-                       "its run has no artifact '%s': upgrade the agent if it is "
-                       "outdated (winnow logs %.8s)",
-                       name, run);
+                       "its run has no artifact '%s'; see winnow logs %.8s", name, run);
     }
     if (has_state(file, "coming")) {
         return err_set(

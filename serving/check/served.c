@@ -102,7 +102,7 @@ static enum err_code read_windows(struct check *check, struct err *err)
     const struct window_query query = { .model = ref->name,
                                         .since_ms = json_int(served->report, "since") };
     AUTO_LOOK struct look *look = NULL;
-    AUTO_WINDOWS struct windows windows = { .all = { 0 } };
+    AUTO_WINDOWS struct windows windows = { .all = {} };
     long long other = 0;
     double unusable = 0.0;
     if (look_open(check->config.where, &look, err) != ERR_OK

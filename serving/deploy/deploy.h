@@ -44,18 +44,18 @@ struct model_folder {
 enum err_code model_folder_open(const struct where *where,
                                 const char *text,
                                 struct model_folder *out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* Resolves the reference without fetching the model's files. */
 enum err_code model_folder_identify(const struct where *where,
                                     const char *text,
                                     struct model_identity *out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 /* The `project.env` of a sweep that runs the model, for a value of --env or NULL.
  * ERR_USAGE if that asks for the model's own environment, and it records none. */
 enum err_code model_folder_env(const struct model_folder *folder,
                                const char *option,
                                const char **out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 void model_folder_close(struct model_folder *folder);
 #define AUTO_MODEL_FOLDER CLEANUP(model_folder_close)
 
@@ -65,7 +65,6 @@ void model_folder_close(struct model_folder *folder);
 enum stall_kind {
     STALL_NONE,
     STALL_NO_AGENT, /* one may still connect */
-    STALL_OUTDATED, /* all agents are too old for the sweep */
     STALL_NO_SLOT   /* other servers hold all slots, and their workers never finish */
 };
 
@@ -95,15 +94,8 @@ enum err_code workers_listen(struct dispatcher_config *config,
                              bool is_remote,
                              char **scratch_out,
                              struct dispatcher **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
-/* Whether outdated agents may predict the model wrongly. */
-bool workers_outdated_may_differ(const struct mlmodel *model);
-/* dispatcher_add, without old workers for models that they would predict wrongly. */
-void workers_expect(struct dispatcher *dispatcher,
-                    uint32_t number,
-                    const struct mlmodel *model,
-                    struct work *example);
 /* How many are connected to the dispatcher, ready or not. */
 size_t workers_connected(const struct dispatcher *dispatcher, uint32_t number);
 
@@ -127,8 +119,7 @@ struct workers_config {
 /* Zeroed, with `config` filled in. One thread at a time. */
 struct workers {
     struct workers_config config;
-    char *sweep;        /* its id; owned; NULL: none. workers_check may replace it */
-    bool stores_token;  /* an outdated agent needs it in the sweep */
+    char *sweep;        /* its id; owned; NULL: none */
     struct mono seen;   /* the coordinator's last response */
     struct stall stall; /* why none is connected, as of workers_check */
 };
@@ -137,17 +128,16 @@ struct workers {
 enum err_code workers_submit(const struct where *where,
                              const struct spec_file *file,
                              json_t **response_out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* Submits the sweep, after ending orphans and removing the model's oldest sweeps. */
-enum err_code workers_begin(struct workers *workers, struct err *err) MUST_USE;
+enum err_code workers_begin(struct workers *workers, struct err *err);
 /* Admits workers (serving/admission.c), so call it often while fewer than all are
  * `connected`.
  *   ERR_STATE     the sweep has stopped: workers cannot start, or none is left
  *   ERR_NOTFOUND  the sweep was deleted
  *   ERR_CLOSED    no worker, and no coordinator for WORKERS_OUTAGE_MS */
-enum err_code
-workers_check(struct workers *workers, size_t connected, struct err *err) MUST_USE;
+enum err_code workers_check(struct workers *workers, size_t connected, struct err *err);
 /* Retries failed workers and resumes a paused sweep. */
 void workers_recover(const struct workers *workers);
 /* Whether one runs on a drained agent, and another agent is available. */

@@ -277,10 +277,10 @@ static enum err_code fetch_all(struct look *look,
                 "artifact path '%.100s' points outside the model's directory", path);
         }
         AUTO_FREE char *name = fsx_path_join(to, path_below(path, place->path));
-        struct err cause = { 0 };
+        struct err cause = {};
         code = fetch_file(look, file, name, &cause);
         if (code != ERR_OK) {
-            err_set(err, code, "cannot fetch '%.100s': %s", path, cause.msg);
+            (void)err_set(err, code, "cannot fetch '%.100s': %s", path, cause.msg);
         }
     }
     return code;
@@ -320,7 +320,7 @@ static enum err_code own_copy(struct model_folder *folder, struct err *err)
 static enum err_code
 complete(const char *named, warn_fn *warn, struct model_folder *folder, struct err *err)
 {
-    AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
+    AUTO_MODEL_FILES struct model_files files = { .all = {} };
     AUTO_FREE char *mark = fsx_path_join(folder->path, MLMODEL_FILE);
     if (fsx_exists(mark)) {
         return ERR_OK;
@@ -472,7 +472,7 @@ static enum err_code open_named(const struct where *where,
     if (code != ERR_OK) {
         return is_path(text, code) ? open_path(text, folder, err) : code;
     }
-    struct err cause = { 0 };
+    struct err cause = {};
     code = open_source(look, source, folder, &cause);
     return code == ERR_OK ? code : err_set(err, code, "'%.100s': %s", text, cause.msg);
 }

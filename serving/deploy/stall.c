@@ -44,9 +44,6 @@ static enum stall_kind find_stall(const struct where *where, const char *sweep)
         return STALL_NONE;
     }
     const json_t *reason = json_array_get(json_object_get(explanation, "reasons"), 0);
-    if (strcmp(json_text(reason, "code"), "outdated") == 0) {
-        return STALL_OUTDATED;
-    }
     IGNORE_ERR(where_request(where, "pools", NULL, &pools, NULL), "as without pools");
     /* A pool adds agents by itself. */
     if (json_array_size(pools) > 0) {
@@ -80,8 +77,6 @@ const char *stall_text(enum stall_kind kind)
     switch (kind) {
     case STALL_NO_AGENT:
         return "the coordinator has no agent: start one with winnow agent";
-    case STALL_OUTDATED:
-        return "the agents are too old: upgrade winnow there and restart them";
     case STALL_NO_SLOT:
         return "the workers of winnow serve hold all slots: stop a server, or restart "
                "the agent or the first command of this home with more --slots";

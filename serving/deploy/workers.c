@@ -12,6 +12,7 @@
 
 #include "base/json.h"
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/process.h"
 #include "client/project/project_send.h"
 #include "client/project/project_source.h"
@@ -25,8 +26,6 @@
 #define KEPT_PER_NAME  100u
 /* The end of a worker's log that is searched for its key. */
 #define LOG_TAIL_BYTES 8192
-/* The error of a worker of the first release that is given an address. */
-#define NEEDS_TOKEN_TEXT "this is no token to join with"
 /* Waiting times for a coordinator that is being replaced. Both can delay Ctrl-C. */
 #define SUBMIT_MS 10000
 #define STOP_MS   2000
@@ -47,23 +46,6 @@ enum err_code workers_listen(struct dispatcher_config *config,
     config->listen = is_remote ? "tcp://*:*" : "tcp://127.0.0.1:*";
     config->dir = *scratch_out;
     return code == ERR_OK ? dispatcher_create(config, out, err) : code;
-}
-
-bool workers_outdated_may_differ(const struct mlmodel *model)
-{
-    return model->data[MODEL_XGBOOST] != NULL || model->data[MODEL_LIGHTGBM] != NULL
-           || model->data[MODEL_CATBOOST] != NULL;
-}
-
-void workers_expect(struct dispatcher *dispatcher,
-                    uint32_t number,
-                    const struct mlmodel *model,
-                    struct work *example)
-{
-    dispatcher_add(dispatcher, number, example);
-    if (workers_outdated_may_differ(model)) {
-        dispatcher_refuse_outdated(dispatcher, number);
-    }
 }
 
 size_t workers_connected(const struct dispatcher *dispatcher, uint32_t number)
@@ -90,8 +72,8 @@ static bool owner_is_gone(const char *name)
 {
     struct utsname machine = { .nodename = "" };
     struct str rest = str_from(name);
-    struct str host = { 0 };
-    struct str number = { 0 };
+    struct str host = {};
+    struct str number = {};
     uint64_t pid = 0;
     uint64_t reported = 0;
     uint64_t ticks = 0;
@@ -119,7 +101,7 @@ static char *sweep_name(const struct model_folder *folder)
     for (size_t i = strspn(text, plain); i < len; i += strspn(text + i, plain)) {
         text[i] = '-';
     }
-    return mem_strndup(text, len < NAME_BYTES_MAX ? len : NAME_BYTES_MAX);
+    return mem_strndup(text, MIN_OF(len, NAME_BYTES_MAX));
 }
 
 static void add_text(struct strbuf *out, const char *before, const char *text)
@@ -136,9 +118,7 @@ static char *model_label(const struct model_folder *folder)
                : mem_strdup(folder->origin);
 }
 
-/* A stored token is a parameter, because other users can read command lines but not the
- * environment. The `on_log` rule keeps an old agent from being quarantined.
- * `experiment` is set in a home with users, whose agents may be other Unix accounts
+/* `experiment` is set in a home with users, whose agents may be other Unix accounts
  * that cannot read the model's directory. */
 static void write_file(const struct workers *workers,
                        const char *env,
@@ -153,7 +133,7 @@ static void write_file(const struct workers *workers,
     strbuf_addf(out, "# Workers of a model that is served, written by winnow.\n"
                      "sweep: 1\n");
     add_text(out, "name: ", name);
-    add_text(out, INTERNAL_SERVE_COMMAND, workers->stores_token ? "-" : address);
+    add_text(out, INTERNAL_SERVE_COMMAND, address);
     strbuf_addf(out,
                 ", \"%" PRIu32 "\"]\n"
                 "project: {package: %s, copy: false, env: %s}\n"
@@ -165,14 +145,9 @@ static void write_file(const struct workers *workers,
         strbuf_addc(out, '\n');
     }
     strbuf_addf(out, "space:\n  replica: {int: [1, %" PRIu32 "]}\n", config->replicas);
-    if (workers->stores_token) {
-        add_text(out, "  token: {choice: [", config->token);
-        strbuf_adds(out, "]}\n");
-    }
     strbuf_addf(out,
                 "search: {sampler: grid}\n"
                 "budget: {failures: {max: 100%%, first: 1}}\n"
-                "on_log: [{match: " NEEDS_TOKEN_TEXT ", do: no-retry}]\n"
                 "run:\n"
                 "  resources: {cpus: 0}\n"
                 "  retry: {failed: %d, lost: %d, preempted: %d, oom: %d}\n",
@@ -221,7 +196,7 @@ bool workers_belong_to_server(const struct where *where, const json_t *sweep)
 void workers_stop_sweep(const struct where *where, const char *sweep, const char *cause)
 {
     AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     const struct ev_steer stop = { .verb = STEER_STOP, .sweep = sweep, .cause = cause };
     struct mono deadline = mono_add_ms(clock_mono(), STOP_MS);
     /* After other errors it is over already, or its workers exit by themselves. */
@@ -333,44 +308,30 @@ enum err_code workers_begin(struct workers *workers, struct err *err)
 
 /* ---- monitoring ------------------------------------------------------------------ */
 
-/* Admits the workers that wait. True if one of them needs a stored token instead. */
-static bool admit_workers(const struct workers *workers)
+/* Admits the workers that wait. */
+static void admit_workers(const struct workers *workers)
 {
     const struct where *where = workers->config.where;
     AUTO_JSON json_t *args = json_object_with("sweep", workers->sweep);
     AUTO_JSON json_t *logs = NULL;
-    struct err err = { 0 };
-    bool needs_token = false;
+    struct err err = {};
     json_put_i64(args, "bytes", LOG_TAIL_BYTES);
     json_put_bool(args, "end", true);
     IGNORE_ERR(where_request(where, "logs", args, &logs, NULL), "the next check tries");
     for (size_t i = 0; i < json_array_size(logs); i++) {
         const json_t *log = json_array_get(logs, i);
-        const char *text = json_text(log, "data");
-        if (json_flag(log, "ended")) {
-            needs_token = needs_token || strstr(text, NEEDS_TOKEN_TEXT) != NULL;
-        } else if (admission_grant(text, workers->config.keys_dir, &err) != ERR_OK) {
+        if (!json_flag(log, "ended")
+            && admission_grant(json_text(log, "data"), workers->config.keys_dir, &err)
+                   != ERR_OK) {
             where->warn("cannot admit a worker: %s", err.msg);
         }
     }
-    return needs_token;
-}
-
-/* A cluster must keep working while its agents are upgraded. */
-static enum err_code restart_with_token(struct workers *workers, struct err *err)
-{
-    const struct where *where = workers->config.where;
-    where->warn("an agent is outdated and needs the workers' token as a parameter of "
-                "their sweep, where readers of the home see it; upgrade the agent");
-    workers_stop_sweep(where, workers->sweep, CAUSE_STOPPED);
-    workers->stores_token = true;
-    return workers_begin(workers, err);
 }
 
 enum err_code workers_check(struct workers *workers, size_t connected, struct err *err)
 {
     AUTO_JSON json_t *found = NULL;
-    struct err cause = { 0 };
+    struct err cause = {};
     enum err_code code = show(workers->config.where, workers->sweep, &found, &cause);
     if (code == ERR_NOTFOUND) {
         return err_set(err, code, "the sweep of the workers was deleted");
@@ -391,9 +352,8 @@ enum err_code workers_check(struct workers *workers, size_t connected, struct er
                              "unreachable for %d s (%s): restart it",
                              (int)(WORKERS_OUTAGE_MS / MS_PER_S), cause.msg);
     }
-    if (!workers->stores_token && connected < workers->config.replicas
-        && admit_workers(workers)) {
-        return restart_with_token(workers, err);
+    if (connected < workers->config.replicas) {
+        admit_workers(workers);
     }
     if (strcmp(json_text(found, "state"), "running") == 0) {
         return ERR_OK;

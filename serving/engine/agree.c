@@ -78,8 +78,8 @@ void output_ranges_add(struct output_ranges *ranges, struct str response, uint32
         }
         struct output_range *range = &ranges->of[at++ % width % OUTPUT_RANGES_MAX];
         double x = token.value;
-        range->low = range->is_set ? min_f64(range->low, x) : x;
-        range->high = range->is_set ? max_f64(range->high, x) : x;
+        range->low = range->is_set ? MIN_OF(range->low, x) : x;
+        range->high = range->is_set ? MAX_OF(range->high, x) : x;
         range->is_set = true;
         range->is_double =
             range->is_double || fabs(x) > (double)FLT_MAX || (double)(float)x != x;
@@ -88,11 +88,11 @@ void output_ranges_add(struct output_ranges *ranges, struct str response, uint32
 
 static double tolerance(const struct output_range *range, bool is_varied)
 {
-    double magnitude = max_f64(fabs(range->low), fabs(range->high));
+    double magnitude = MAX_OF(fabs(range->low), fabs(range->high));
     double most = magnitude * (range->is_double ? DOUBLE_MOST : FLOAT_MOST);
     double least = magnitude * (range->is_double ? DOUBLE_LEAST : FLOAT_LEAST);
     double share = SPREAD_SHARE * (range->high - range->low);
-    return max_f64(is_varied ? clamp_f64(share, least, most) : most, DBL_MIN);
+    return MAX_OF(is_varied ? clamp_f64(share, least, most) : most, DBL_MIN);
 }
 
 /* Slightly more than a unit of the last digit; 0 if it has too few digits. */
@@ -130,12 +130,13 @@ double responses_distance(const struct output_ranges *ranges,
         }
         double difference = fabs(x.value - y.value);
         if (x.is_integer && y.is_integer && (x.value != 0 || y.value != 0)) {
-            distance = max_f64(distance, max_f64(difference, 1) / INTEGER_TOLERANCE);
+            difference = MAX_OF(difference, 1);
+            distance = MAX_OF(distance, difference / INTEGER_TOLERANCE);
             continue;
         }
-        double step = min_f64(rounding_step(&x), rounding_step(&y));
-        double allowed = max_f64(tolerance(range, ranges->is_varied), step);
-        distance = max_f64(distance, difference / allowed);
+        double step = MIN_OF(rounding_step(&x), rounding_step(&y));
+        double allowed = MAX_OF(tolerance(range, ranges->is_varied), step);
+        distance = MAX_OF(distance, difference / allowed);
     }
     return distance;
 }

@@ -7,6 +7,8 @@
  * up for long. */
 #include "serving/engine/internal.h"
 
+#include "base/minmax.h"
+
 #include <string.h>
 
 /* Target duration of a batch, or a multiple of the fastest batch if that is more: some
@@ -154,8 +156,7 @@ static bool may_merge(const struct serving *serving, const struct worker *worker
     if (config->batching != BATCHING_AUTO) {
         return config->batching == BATCHING_ON;
     }
-    return config->is_table
-           || (worker->version->verdict == BATCH_INDEPENDENT && !worker->is_outdated);
+    return config->is_table || worker->version->verdict == BATCH_INDEPENDENT;
 }
 
 static bool goes_alone(const struct chunk *chunk)
@@ -232,7 +233,7 @@ static bool is_held(struct serving *serving,
     struct mono from = first->request->sent;
     from = mono_before(from, worker->free_since) ? worker->free_since : from;
     int64_t held_ns = version->latest_ns / HELD_SHARE;
-    struct mono until = { from.ns + (held_ns < HELD_NS_MAX ? held_ns : HELD_NS_MAX) };
+    struct mono until = { from.ns + (MIN_OF(held_ns, HELD_NS_MAX)) };
     if (map_u64_len(&serving->by_id) >= serving->crowd
         || !mono_before(serving->now, until)) {
         return false;
@@ -257,7 +258,7 @@ void batches_send(struct serving *serving)
             idle < 2 ? serving->waiting.len : (serving->waiting.len - 1) / idle + 1;
         size_t most = may_merge(serving, worker) ? serving->config.chunks_max : 1;
         list_init(&picked);
-        pick(serving, version, share < most ? share : most, &picked);
+        pick(serving, version, MIN_OF(share, most), &picked);
         struct batch *batch = batch_create(serving, BATCH_REQUESTS, picked.len);
         LIST_FOREACH_SAFE (node, next, &picked) {
             list_remove(&picked, node);
@@ -293,7 +294,7 @@ void batch_learn(const struct serving *serving,
         version->rows_at_once = batch->rows / 2 + 1;
     } else if (took < most / 2 && batch->rows > version->rows_at_once / 2) {
         size_t more = version->rows_at_once * 2;
-        version->rows_at_once = more < ROWS_MAX ? more : ROWS_MAX;
+        version->rows_at_once = MIN_OF(more, ROWS_MAX);
     }
 }
 
@@ -310,5 +311,5 @@ int64_t batch_patience_ms(const struct serving *serving, const struct worker *wo
     int64_t ms = limit_ms / PATIENCE_SHARE
                  + version->slowest_ns / NS_PER_MS * PATIENCE_SLOWEST
                  + (int64_t)(batch->bytes / MIB) * PATIENCE_MIB_MS;
-    return ms < limit_ms ? ms : limit_ms;
+    return MIN_OF(ms, limit_ms);
 }

@@ -62,8 +62,7 @@ enum batch_verdict {
 };
 
 /* The value of --batch; NULL: auto. Otherwise ERR_USAGE. */
-enum err_code
-batching_parse(const char *text, enum batching *out, struct err *err) MUST_USE;
+enum err_code batching_parse(const char *text, enum batching *out, struct err *err);
 /* The message for a verdict other than BATCH_INDEPENDENT; static. */
 const char *batch_verdict_text(enum batch_verdict verdict, enum batch_check_kind kind);
 
@@ -178,8 +177,6 @@ void serving_destroy(struct serving *serving);
 void serving_add(struct serving *serving,
                  uint32_t model,
                  struct serving_request *example);
-/* Its workers must be of this release or later. */
-void serving_refuse_outdated(struct serving *serving, uint32_t model);
 /* What its workers reported with READY; "": nothing. Borrowed. */
 const char *serving_runtime(const struct serving *serving, uint32_t model);
 /* Requests go to its workers from now on. */
@@ -198,7 +195,7 @@ bool serving_is_empty(const struct serving *serving);
 enum err_code serving_submit(struct serving *serving,
                              struct mono now,
                              struct serving_request *sent,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* Cancels the request, including a response among the pending effects. */
 void serving_forget(struct serving *serving, uint64_t id);
 /* Counts a request that was rejected before it was submitted. */
@@ -242,7 +239,6 @@ struct serving_event {
     size_t responses_len;
     enum batch_verdict verdict; /* DONE */
     bool is_stray;              /* FAILED */
-    bool is_outdated;           /* READY: a released worker, which checks nothing */
 };
 
 void serving_step(struct serving *serving, const struct serving_event *event);

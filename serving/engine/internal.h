@@ -85,7 +85,6 @@ struct worker {
     struct mono free_since; /* of its last completed batch */
     struct mono heard;
     struct mono since; /* when it entered its state */
-    bool is_outdated;
     char *where;
 };
 
@@ -95,10 +94,9 @@ struct version {
     struct list workers;
     size_t ready; /* of them */
     struct request *example;
-    enum batch_verdict verdict; /* the most severe of its workers' */
-    char *runtime;              /* NULL: not reported */
-    bool has_warned;            /* of a worker's packages */
-    bool refuses_outdated;
+    enum batch_verdict verdict;      /* the most severe of its workers' */
+    char *runtime;                   /* NULL: not reported */
+    bool has_warned;                 /* of a worker's packages */
     size_t rows_at_once;             /* batch size, set by batch_learn */
     int64_t quickest_ns, slowest_ns; /* batch times, the latter decaying; 0: none */
     int64_t latest_ns;
@@ -147,7 +145,7 @@ enum err_code request_create(const struct serving_config *config,
                              struct serving_request *from,
                              bool may_cut,
                              struct request **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 void request_unref(struct request *request);
 static inline bool request_is_open(const struct request *request)
 {

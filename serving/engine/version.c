@@ -40,13 +40,6 @@ void serving_add(struct serving *serving,
     }
 }
 
-void serving_refuse_outdated(struct serving *serving, uint32_t model)
-{
-    struct version *version = version_find(serving, model);
-    ASSERT(version != NULL);
-    version->refuses_outdated = true;
-}
-
 const char *serving_runtime(const struct serving *serving, uint32_t model)
 {
     const struct version *version = version_find(serving, model);

@@ -97,21 +97,7 @@ static void on_ready(struct serving *serving,
         return;
     }
     batches_lost(serving, worker, 0, "");
-    worker->is_outdated = event->is_outdated;
-    if (worker->is_outdated && version->refuses_outdated) {
-        worker_set(serving, worker, WORKER_REFUSED);
-        worker_error(serving, worker,
-                     "this release of winnow may predict the model wrongly",
-                     STR_LIT("upgrade the agent"));
-        return;
-    }
-    if (worker->is_outdated && serving->config.is_table) {
-        effect_report(serving, SERVING_FX_NOTICE, version,
-                      "a worker runs an older release of winnow, which detects neither "
-                      "stray lines nor predictions that depend on other rows: upgrade "
-                      "its agent");
-    }
-    if (!worker->is_outdated && version->runtime == NULL) {
+    if (version->runtime == NULL) {
         version->runtime = mem_strdup(event->text);
     }
     if (version->example == NULL) {
@@ -231,8 +217,7 @@ void workers_finish(struct serving *serving)
     bool is_waiting = false;
     while (map_u64_next(&serving->workers, &pos, NULL, &value)) {
         struct worker *worker = value;
-        if (worker->state == WORKER_READY && worker->version == serving->current
-            && !worker->is_outdated) {
+        if (worker->state == WORKER_READY && worker->version == serving->current) {
             batches_lost(serving, worker, 0, "");
             worker_set(serving, worker, WORKER_FINISHING);
             effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_FINISH,

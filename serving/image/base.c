@@ -93,7 +93,7 @@ static json_t *read_json(struct build *b, const char *base, const json_t *descri
     }
     if (build_ok(b)
         && json_parse(strbuf_cstr(&text), text.len, &value, b->err) != ERR_OK) {
-        err_wrap(b->err, "the base '%s' has invalid JSON", base);
+        (void)err_wrap(b->err, "the base '%s' has invalid JSON", base);
     }
     return value;
 }

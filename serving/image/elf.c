@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/sys/read_at.h"
 #include "serving/image/internal.h"
 
@@ -23,7 +24,7 @@ static void read_version(struct str text, const char *prefix, uint64_t *highest)
     uint64_t n = str_starts(text, str_from(prefix))
                      ? strtoull(text.ptr + strlen(prefix), NULL, 10)
                      : 0;
-    *highest = n > *highest ? n : *highest;
+    *highest = MAX_OF(n, *highest);
 }
 
 static void read_dynamic(struct elf *elf)

@@ -194,7 +194,7 @@ finish(struct build *b, struct blob_hash *digest_out, struct strbuf *deployment)
     if (build_ok(b)
         && (ftruncate(b->fd, lseek(b->fd, 0, SEEK_END) + 2 * (off_t)TAR_BLOCK) != 0
             || fsync(b->fd) != 0)) {
-        err_set_errno(b->err, errno, "cannot write '%s'", config->output);
+        (void)err_set_errno(b->err, errno, "cannot write '%s'", config->output);
     }
 }
 
@@ -255,7 +255,7 @@ enum err_code image_build(const struct image_config *config,
     layer_add_winnow(&b, base_layers);
     finish(&b, digest_out, deployment);
     if (build_ok(&b) && rename(partial, config->output) != 0) {
-        err_set_errno(err, errno, "cannot write '%s'", config->output);
+        (void)err_set_errno(err, errno, "cannot write '%s'", config->output);
     }
     unlink(partial);
     rootfs_fini(&b);

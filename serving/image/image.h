@@ -21,10 +21,10 @@ struct image_config {
 enum err_code image_build(const struct image_config *config,
                           struct blob_hash *digest_out,
                           struct strbuf *deployment,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Writes a tar archive of opt/winnow, as in an image: the running program with all its
  * libraries except glibc. `err` must be zeroed. */
-enum err_code image_write_winnow(int fd, struct err *err) MUST_USE;
+enum err_code image_write_winnow(int fd, struct err *err);
 
 #endif

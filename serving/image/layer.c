@@ -30,7 +30,7 @@ static const char zeros[2 * TAR_BLOCK];
 static void write_output(struct build *b, const void *bytes, size_t n)
 {
     if (build_ok(b) && fsx_write_all(b->fd, bytes, n, b->err) != ERR_OK) {
-        err_wrap(b->err, "'%s'", b->config->output);
+        (void)err_wrap(b->err, "'%s'", b->config->output);
     }
 }
 
@@ -106,7 +106,7 @@ add_file(struct build *b, const char *source, const char *path, const char *pref
     struct stat status;
     AUTO_FD int fd = open(source, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0 || fstat(fd, &status) != 0 || read_all_at(fd, chunk, PATH_MAX, 0) < 0) {
-        err_set_errno(b->err, errno, "cannot read '%s'", source);
+        (void)err_set_errno(b->err, errno, "cannot read '%s'", source);
         return;
     }
     /* Bytecode that is validated by time changes with use, and is stale in the image.
@@ -139,7 +139,7 @@ add_link(struct build *b, const char *source, const char *path, const char *pref
 {
     char text[PATH_MAX] = "";
     if (readlink(source, text, sizeof text - 1) < 0) {
-        err_set_errno(b->err, errno, "cannot read '%s'", source);
+        (void)err_set_errno(b->err, errno, "cannot read '%s'", source);
     }
     AUTO_FREE char *target = text_has_head(text, prefix, '/')
                                  ? mem_printf(IMAGE_ENV "%s", text + strlen(prefix))
@@ -170,7 +170,7 @@ static void list_directory(struct build *b,
         }
     }
     if (dir.error != 0) {
-        err_set_errno(b->err, dir.error, "cannot list '%s'", source);
+        (void)err_set_errno(b->err, dir.error, "cannot list '%s'", source);
     }
     qsort(queue->all.ptr + first, queue->all.len - first, sizeof(char *),
           compare_texts);
@@ -180,7 +180,7 @@ static void list_directory(struct build *b,
  * may be outside it. Hard links become copies, because they vary between machines. */
 static void add_tree(struct build *b, const char *top, const char *to, bool is_env)
 {
-    struct names queue = { .all = { 0 } };
+    struct names queue = { .all = {} };
     struct stat output = { .st_ino = 0 };
     IGNORE_ERR(fstat(b->fd, &output), "it is open");
     vec_push(&queue.all, mem_strdup(""));
@@ -189,7 +189,7 @@ static void add_tree(struct build *b, const char *top, const char *to, bool is_e
         AUTO_FREE char *path = mem_printf("%s%s", to, queue.all.ptr[i]);
         struct stat status;
         if (fstatat(AT_FDCWD, source, &status, is_env ? AT_SYMLINK_NOFOLLOW : 0) != 0) {
-            err_set_errno(b->err, errno, "cannot read '%s'", source);
+            (void)err_set_errno(b->err, errno, "cannot read '%s'", source);
         } else if (status.st_ino == output.st_ino && status.st_dev == output.st_dev) {
             build_fail(b, ERR_USAGE, "the output is inside '%s': choose another -o",
                        top);
@@ -294,7 +294,9 @@ static void add_winnow(struct build *b, bool has_base)
     add_elf(b, "/proc/self/exe", IMAGE_WINNOW "/winnow", true);
     add_file(b, helper, IMAGE_WINNOW "/winnow-trial", NULL);
     for (enum lazy_library lazy = 0; lazy < LAZY_NR; lazy++) {
-        add_library(b, lazy_file(lazy));
+        if (lazy_is_required(lazy)) {
+            add_library(b, lazy_file(lazy));
+        }
     }
     /* Each library becomes a node, so the loop reaches its dependencies too. */
     for (size_t i = first; i < b->nodes.len && build_ok(b); i++) {

@@ -21,7 +21,7 @@ static struct node *node_create(struct build *b, struct node *parent, struct str
 /* Removes everything below the directory that earlier layers added. */
 static void hide_lower_layers(struct node *directory, size_t layer)
 {
-    AUTO_VEC VEC(void *) pending = { 0 };
+    AUTO_VEC VEC(void *) pending = {};
     vec_push(&pending, directory);
     while (pending.len > 0) {
         struct node *node = vec_pop(&pending);

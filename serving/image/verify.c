@@ -74,7 +74,7 @@ void verify_elf(struct build *b, const struct node *node, const struct elf *elf)
 /* The program of a command line, after `exec`, `env`, options and assignments. */
 static char *first_program(struct str line)
 {
-    struct str word = { 0 };
+    struct str word = {};
     while (str_split_next(&line, ' ', &word)
            && (word.len == 0 || word.ptr[0] == '-' || str_contains(word, "=")
                || str_eq_c(word, "exec") || str_eq_c(word, "env")

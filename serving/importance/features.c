@@ -120,7 +120,7 @@ enum err_code features_cut(const struct reader *reader,
                            struct features *out,
                            struct err *err)
 {
-    CLEANUP(map_str_fini) struct map_str inputs = { 0 };
+    CLEANUP(map_str_fini) struct map_str inputs = {};
     const struct row_columns *columns = reader_columns(reader);
     bool is_json = reader_form(reader)->json;
     bool is_item = columns->as_items && !is_json; /* only the first column is sent */

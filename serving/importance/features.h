@@ -30,7 +30,7 @@ enum err_code features_cut(const struct reader *reader,
                            const struct str *rows,
                            size_t rows_len,
                            struct features *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* Zeroed structs are allowed. */
 void features_fini(struct features *features);
 

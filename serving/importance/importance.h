@@ -13,10 +13,8 @@
 
 /* Instead of check_evaluate, for a check whose forwarded options include --repeats.
  * *out (owned) is the result with the version and the run. */
-enum err_code importance_run(struct check *check,
-                             bool is_remote,
-                             json_t **out,
-                             struct err *err) MUST_USE;
+enum err_code
+importance_run(struct check *check, bool is_remote, json_t **out, struct err *err);
 
 /* Adds "importance", and "importance_group" if it is a group's, to the columns of a
  * drift report that has "model" and "version". */
@@ -43,13 +41,13 @@ struct permutation_options {
 enum err_code permutation_parse_metric(const char *name,
                                        enum metric *out,
                                        enum task *task,
-                                       struct err *err) MUST_USE;
+                                       struct err *err);
 
 /* Writes PERMUTATION_FILE, which docs/reference/model-checks.md describes, to
  * config->results, if that is set. *out: the metrics without shuffling. */
 enum err_code permutation_compute(const struct evaluate_config *config,
                                   const struct permutation_options *options,
                                   struct metrics *out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 #endif

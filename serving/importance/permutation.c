@@ -333,7 +333,7 @@ static void record(void *ctx, const struct measure_row *predicted)
     struct permutation *p = ctx;
     struct row *row = &p->rows.ptr[p->recorded++];
     struct measure_row labelled = *predicted;
-    struct err why = { 0 };
+    struct err why = {};
     labelled.label = row->label;
     bool is_usable = measure_add(p->measure, 0, &labelled, &why) == ERR_OK;
     if (p->entry == NULL) {
@@ -393,7 +393,7 @@ static void end_shuffled_pass(struct permutation *p)
 {
     AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
     struct entry *entry = p->entry;
-    struct err why = { 0 };
+    struct err why = {};
     for (size_t i = 0; i < p->rows.len; i++) {
         const struct row *row = &p->rows.ptr[i];
         const struct measure_row first = { .label = row->label,

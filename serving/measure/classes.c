@@ -50,7 +50,7 @@ void classes_separate(struct measure *measure, struct measure_report *report)
                                         label_value_is_unquoted);
     for (size_t i = 0; i < measure->versions_len; i++) {
         const struct predictions *version = &measure->versions[i];
-        AUTO_LABEL_VALUE_SET struct label_value_set predicted = { .list = { 0 } };
+        AUTO_LABEL_VALUE_SET struct label_value_set predicted = { .list = {} };
         label_value_set_add(&predicted, version->values.ptr, version->values.len);
         label_value_set_sort(&predicted);
         if (merged[0] == NULL) {
@@ -84,7 +84,7 @@ static enum err_code read_stated(struct measure *measure,
                                  struct label_value_set *out,
                                  struct err *err)
 {
-    AUTO_LABEL_VALUE_SET struct label_value_set sorted = { .list = { 0 } };
+    AUTO_LABEL_VALUE_SET struct label_value_set sorted = { .list = {} };
     size_t columns = version->columns > 0 ? version->columns : 2;
     struct str rest = str_from(stated);
     struct str part;
@@ -169,8 +169,8 @@ static enum err_code infer_order(struct measure *measure,
                                  struct label_value_set *out,
                                  struct err *err)
 {
-    AUTO_LABEL_VALUE_SET struct label_value_set by_value = { .list = { 0 } };
-    AUTO_LABEL_VALUE_SET struct label_value_set by_text = { .list = { 0 } };
+    AUTO_LABEL_VALUE_SET struct label_value_set by_value = { .list = {} };
+    AUTO_LABEL_VALUE_SET struct label_value_set by_text = { .list = {} };
     const struct label_value *classes = measure->classes.list.ptr;
     size_t len = measure->classes.list.len;
     bool is_complete = len == version->columns;

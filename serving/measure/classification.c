@@ -75,7 +75,7 @@ static size_t find_column(const struct classifier *classifier, struct label_valu
 static enum err_code
 match_columns(struct classification *c, struct classifier *classifier, struct err *err)
 {
-    AUTO_LABEL_VALUE_SET struct label_value_set columns = { .list = { 0 } };
+    AUTO_LABEL_VALUE_SET struct label_value_set columns = { .list = {} };
     enum err_code code = classes_of_columns(c->measure, classifier->version, c->stated,
                                             c->report, &columns, err);
     for (size_t i = 0; i < columns.list.len; i++) {
@@ -254,7 +254,7 @@ static char *describe_form(const struct classifier *classifier)
 /* The choice depends on the classes of all versions, so that it is the same for all. */
 static enum err_code choose_positive(struct classification *c, struct err *err)
 {
-    AUTO_LABEL_VALUE_SET struct label_value_set all = { .list = { 0 } };
+    AUTO_LABEL_VALUE_SET struct label_value_set all = { .list = {} };
     struct label_value pair[2];
     label_value_set_add(&all, c->measure->classes.list.ptr,
                         c->measure->classes.list.len);
@@ -280,7 +280,7 @@ static enum err_code choose_positive(struct classification *c, struct err *err)
 /* Such a label may be a rare class, but also a misspelling or a database's NULL. */
 static void warn_unpredicted(const struct classification *c)
 {
-    AUTO_LABEL_VALUE_SET struct label_value_set found = { .list = { 0 } };
+    AUTO_LABEL_VALUE_SET struct label_value_set found = { .list = {} };
     struct measure *measure = c->measure;
     struct label_value pair[2];
     for (size_t row = 0; row < measure->labels.len; row++) {
@@ -376,7 +376,7 @@ static bool rank_all_columns(const struct classification *c,
     bool is_defined =
         count_missing(&c->measure->classes, &classifier->classes, &unscored) == 0;
     for (size_t i = 0; i < columns && is_defined; i++) {
-        struct ranking one = { 0 };
+        struct ranking one = {};
         is_defined = rank_column(c, classifier, i, &one);
         out->roc_auc += one.roc_auc;
         out->average_precision += one.average_precision;
@@ -390,7 +390,7 @@ static void measure_ranking(const struct classification *c,
                             const struct classifier *classifier,
                             struct metrics *out)
 {
-    struct ranking ranking = { 0 };
+    struct ranking ranking = {};
     /* With two classes, ROC AUC is the same for either. */
     size_t column = c->has_positive ? find_column(classifier, c->positive) : 1;
     if (c->report->is_macro ? !rank_all_columns(c, classifier, &ranking)

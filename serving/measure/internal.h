@@ -142,12 +142,12 @@ enum err_code classes_of_columns(struct measure *measure,
                                  const char *stated,
                                  struct measure_report *report,
                                  struct label_value_set *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 enum err_code classification_measure(struct measure *measure,
                                      const struct measure_options *options,
                                      struct measure_report *report,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 
 /* ---- metrics.c: classification and regression metrics. Each row has a positive
  * weight. Private to this module. */

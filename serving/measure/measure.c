@@ -177,7 +177,7 @@ enum err_code measure_add(struct measure *measure,
 {
     ASSERT(version < measure->versions_len);
     struct predictions *predictions = &measure->versions[version];
-    struct err cause = { 0 };
+    struct err cause = {};
     size_t at = predictions->rows++;
     if (!add_label(measure, at, row)) {
         bool is_list = json_is_array(row->label) || json_is_object(row->label);
@@ -186,16 +186,17 @@ enum err_code measure_add(struct measure *measure,
                        is_list ? "a list or an object" : "missing");
     }
     if (row->prediction == NULL) {
-        err_set(&cause, ERR_INVALID, "%s", row->error);
+        (void)err_set(&cause, ERR_INVALID, "%s", row->error);
     } else if (add_prediction(measure, predictions, unpack(row->prediction))) {
         vec_push(&predictions->accepted, at);
         measure->rows.ptr[at].predicted_by++;
         return ERR_OK;
     } else {
         AUTO_FREE char *text = json_dump_line(row->prediction);
-        err_set(&cause, ERR_INVALID,
-                "the prediction is not a class, a number or class probabilities: %.80s",
-                text);
+        (void)err_set(
+            &cause, ERR_INVALID,
+            "the prediction is not a class, a number or class probabilities: %.80s",
+            text);
     }
     if (predictions->failures++ == 0) {
         predictions->first_failure = mem_printf("line %zu: %s", row->line, cause.msg);

@@ -20,7 +20,7 @@ enum task {
 /* Static. */
 const char *task_name(enum task task);
 /* Parses the value of --task; NULL is TASK_ANY. */
-enum err_code task_parse(const char *text, enum task *out, struct err *err) MUST_USE;
+enum err_code task_parse(const char *text, enum task *out, struct err *err);
 
 /* X(ID, "name", task), in output order. */
 #define METRIC_TABLE(X)                                                                \
@@ -81,7 +81,7 @@ struct measure_row {
 enum err_code measure_add(struct measure *measure,
                           size_t version,
                           const struct measure_row *row,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* Sets the weight of the last row of the first version, for all versions. It is
  * positive, as scikit-learn's sample_weight, and 1 by default. */
 void measure_set_weight(struct measure *measure, double weight);
@@ -116,7 +116,7 @@ void measure_report_fini(struct measure_report *report);
 enum err_code measure_end(struct measure *measure,
                           const struct measure_options *options,
                           struct measure_report *out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* ---- require.c: conditions on a version's metrics, such as "accuracy > champion +
  * 0.002 and rejected == 0". */
@@ -129,7 +129,7 @@ struct requirement;
 enum err_code requirement_parse(const char *text,
                                 const char *other,
                                 struct requirement **out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 /* NULL allowed. */
 void requirement_destroy(struct requirement *requirement);
 
@@ -158,6 +158,6 @@ enum err_code requirement_holds(const struct requirement *requirement,
                                 const struct metrics *shared,
                                 const struct metrics *other,
                                 bool *out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 #endif

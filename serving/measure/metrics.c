@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 
 #define Z_95 1.959964
@@ -20,7 +21,7 @@ void metrics_omit(struct metrics *metrics, enum metric metric, const char *reaso
 {
     metrics->values[metric] = (double)NAN;
     metrics->reasons[metric] = reason;
-    metrics->intervals[metric] = (struct metric_interval){ 0 };
+    metrics->intervals[metric] = (struct metric_interval){};
 }
 
 /* 0/0 is 0, as with scikit-learn's default `zero_division`. */
@@ -122,7 +123,7 @@ void metrics_classification(const struct label_value *labels,
                             size_t len,
                             struct metrics *out)
 {
-    AUTO_LABEL_VALUE_SET struct label_value_set classes = { .list = { 0 } };
+    AUTO_LABEL_VALUE_SET struct label_value_set classes = { .list = {} };
     label_value_set_add(&classes, labels, len);
     label_value_set_add(&classes, predictions, len);
     label_value_set_sort(&classes);
@@ -161,7 +162,7 @@ bool metrics_one_class(const struct label_value *labels,
                        struct label_value positive,
                        struct metrics *out)
 {
-    struct class_count count = { 0 };
+    struct class_count count = {};
     for (size_t i = 0; i < len; i++) {
         bool is_labelled = label_value_eq(labels[i], positive);
         bool is_predicted = label_value_eq(predictions[i], positive);
@@ -215,8 +216,7 @@ void metrics_log_loss(const double *shares,
 {
     double sum = 0.0;
     for (size_t i = 0; i < len; i++) {
-        sum -= weights[i]
-               * logscale_log(shares[i] > DBL_EPSILON ? shares[i] : DBL_EPSILON);
+        sum -= weights[i] * logscale_log(MAX_OF(shares[i], DBL_EPSILON));
     }
     out->values[METRIC_LOG_LOSS] = sum / sum_of(weights, len);
 }

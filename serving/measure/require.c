@@ -105,7 +105,7 @@ enum err_code requirement_parse(const char *text,
                                 struct err *err)
 {
     struct requirement *requirement = mem_alloc(sizeof *requirement);
-    struct err cause = { 0 };
+    struct err cause = {};
     size_t at = 0;
     requirement->space = make_space(other);
     enum err_code code =

@@ -65,7 +65,7 @@ size_t task_find_continuous(const struct measure *measure,
 static bool misses_classes(const struct label_value_set *classes,
                            const struct predictions *version)
 {
-    AUTO_LABEL_VALUE_SET struct label_value_set predicted = { .list = { 0 } };
+    AUTO_LABEL_VALUE_SET struct label_value_set predicted = { .list = {} };
     label_value_set_add(&predicted, version->values.ptr, version->values.len);
     label_value_set_sort(&predicted);
     size_t between = 0;

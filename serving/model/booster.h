@@ -32,7 +32,7 @@ void categories_fini(struct categories *categories);
 enum err_code categories_code(const struct categories *categories,
                               struct str cell,
                               double *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* ---- booster.c: the parts of an XGBoost or LightGBM model file that the library's
  * Python package applies and its C library does not: feature names, pandas categories,
@@ -86,17 +86,15 @@ struct booster {
 };
 
 /* Checks what MLmodel alone determines: the loader, the class and unknown keys. */
-enum err_code booster_check_loader(const struct mlmodel *model,
-                                   struct err *err) MUST_USE;
+enum err_code booster_check_loader(const struct mlmodel *model, struct err *err);
 /* Checks the types of the signature's inputs. */
-enum err_code booster_check_inputs(const struct mlmodel *model,
-                                   struct err *err) MUST_USE;
+enum err_code booster_check_inputs(const struct mlmodel *model, struct err *err);
 
 /* file: the model's data file, with LF line ends. Needs booster_fini in either case. */
 enum err_code booster_read(const struct mlmodel *model,
                            struct str file,
                            struct booster *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 void booster_fini(struct booster *booster);
 #define AUTO_BOOSTER CLEANUP(booster_fini)
 
@@ -130,14 +128,14 @@ struct booster_seen {
 enum err_code booster_place(const struct booster *booster,
                             const struct booster_seen *seen,
                             const struct categories **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- for booster.c ---- */
 
 enum err_code
-booster_read_xgboost(struct str file, struct booster *out, struct err *err) MUST_USE;
+booster_read_xgboost(struct str file, struct booster *out, struct err *err);
 enum err_code
-booster_read_lightgbm(struct str file, struct booster *out, struct err *err) MUST_USE;
+booster_read_lightgbm(struct str file, struct booster *out, struct err *err);
 /* Whether a file that starts with `head` has XGBoost's legacy binary format. */
 bool booster_is_legacy_xgboost(struct str head);
 
@@ -159,7 +157,7 @@ struct booster_input {
 enum err_code booster_input_init(struct booster_input *input,
                                  const struct booster *booster,
                                  const json_t *head,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Describes the match in a layout of serving/monitor/row.c. */
 void booster_input_describe(const struct booster_input *input, json_t *layout);
 /* Zeroed structs are allowed. */
@@ -171,6 +169,6 @@ enum err_code booster_input_read(const struct booster_input *input,
                                  const char *lines,
                                  size_t rows,
                                  double **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 #endif

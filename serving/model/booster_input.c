@@ -182,7 +182,7 @@ static enum err_code split_row(const struct booster_input *input,
                                struct str *cells,
                                struct err *err)
 {
-    struct str line = { 0 };
+    struct str line = {};
     struct str cell;
     size_t count = 0;
     str_split_next(lines, '\n', &line);
@@ -349,7 +349,7 @@ enum err_code booster_input_read(const struct booster_input *input,
         mem_alloc_array(width, sizeof(const struct categories *));
     AUTO_FREE struct str *cells = mem_alloc_array(input->columns_len, sizeof *cells);
     /* It grows row by row, so that many short rows cannot claim a large matrix. */
-    AUTO_VEC VEC(double) matrix = { 0 };
+    AUTO_VEC VEC(double) matrix = {};
     enum err_code code = place_categories(input, rest, rows, placed, err);
     for (size_t row = 0; row < rows && code == ERR_OK; row++) {
         code = split_row(input, &rest, row, cells, err);

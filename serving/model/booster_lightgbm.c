@@ -22,7 +22,7 @@ static struct str line_after(struct str text, const char *start)
 {
     size_t at = str_find(text, str_from(start));
     struct str rest = str_sub(text, at + strlen(start), text.len);
-    return at < text.len ? str_sub(rest, 0, str_chr(rest, '\n')) : (struct str){ 0 };
+    return at < text.len ? str_sub(rest, 0, str_chr(rest, '\n')) : (struct str){};
 }
 
 static enum err_code check_header(struct str header, struct err *err)

@@ -49,14 +49,14 @@ static struct str member(struct str object, const char *name)
             return value;
         }
     }
-    return (struct str){ 0 };
+    return (struct str){};
 }
 
 static struct str first_item(struct str array)
 {
     struct json_items items = items_of(array, '[');
     struct str item;
-    return json_items_next(&items, NULL, &item) ? item : (struct str){ 0 };
+    return json_items_next(&items, NULL, &item) ? item : (struct str){};
 }
 
 /* XGBoost writes its numbers as strings. */
@@ -249,7 +249,7 @@ read_learner(struct str learner, struct booster *out, struct err *err)
 static enum err_code read_json(struct str text, struct booster *out, struct err *err)
 {
     struct str root;
-    struct err why = { 0 };
+    struct err why = {};
     if (json_view_check(text, &root, &why) != ERR_OK) {
         return err_set(err, ERR_CORRUPT, "the file is not valid JSON: %s", why.msg);
     }
@@ -282,7 +282,7 @@ static struct str legacy_string(struct str bytes, size_t at)
 {
     uint64_t len = little_endian(bytes, at, sizeof len);
     return len < bytes.len ? str_sub(bytes, at + sizeof len, (size_t)len)
-                           : (struct str){ 0 };
+                           : (struct str){};
 }
 
 static struct str legacy_body(struct str file)

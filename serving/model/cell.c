@@ -12,6 +12,7 @@
 #include <strings.h>
 
 #include "base/json_view.h"
+#include "base/minmax.h"
 
 /* A number of up to this many characters, without exponent, fits into 32 bits. */
 #define PLAIN_BYTES_MAX 38u
@@ -239,7 +240,7 @@ static void add_bytes(struct str bytes, struct strbuf *out)
 {
     for (size_t at = 0; at < bytes.len; at += 3) {
         uint32_t group = 0;
-        size_t len = bytes.len - at < 3 ? bytes.len - at : 3;
+        size_t len = MIN_OF(bytes.len - at, 3);
         for (size_t i = 0; i < 3; i++) {
             group = group << 8 | (i < len ? (unsigned char)bytes.ptr[at + i] : 0u);
         }

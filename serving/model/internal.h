@@ -23,7 +23,7 @@ void names_fini(struct names *names);
  * the same order. */
 size_t names_find(const struct names *names, struct str name, size_t likely);
 /* ERR_USAGE: it is there already, or holds a NUL; ERR_TOOBIG: there are too many. */
-enum err_code names_add(struct names *names, struct str name, struct err *err) MUST_USE;
+enum err_code names_add(struct names *names, struct str name, struct err *err);
 
 /* ---- tensor_item.c: nested lists as the items of a tensor, which all have one shape
  * within a request. */
@@ -45,8 +45,7 @@ struct tensor_writer {
 };
 
 /* Appends an item. */
-enum err_code tensor_add_item(const struct tensor_writer *writer,
-                              struct str value) MUST_USE;
+enum err_code tensor_add_item(const struct tensor_writer *writer, struct str value);
 
 /* Notes of which kind a single value is. */
 void tensor_see(struct item_shape *shape, struct str value);
@@ -57,7 +56,7 @@ void tensor_see(struct item_shape *shape, struct str value);
 enum err_code tensor_check_shape(const struct tensor *tensor,
                                  const struct item_shape *shape,
                                  bool flat,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* `"shape":[2,3]`; nothing for a ragged one. */
 void tensor_add_shape(const struct tensor *tensor,
@@ -112,21 +111,20 @@ enum err_code row_writer_open(struct row_writer *writer,
                               const struct request_context *context,
                               const struct names *names,
                               bool items,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* A cell for each of the names; without ptr: it was left out. */
-enum err_code row_writer_add(struct row_writer *writer,
-                             const struct str *cells,
-                             struct err *err) MUST_USE;
+enum err_code
+row_writer_add(struct row_writer *writer, const struct str *cells, struct err *err);
 /* Completes the request. ERR_INVALID: no rows, or tensors of the wrong shape. */
 enum err_code
-row_writer_close(struct row_writer *writer, struct work *out, struct err *err) MUST_USE;
+row_writer_close(struct row_writer *writer, struct work *out, struct err *err);
 void row_writer_fini(struct row_writer *writer);
 #define AUTO_ROW_WRITER CLEANUP(row_writer_fini)
 
 /* For rows without named fields: ERR_INVALID if a command would not get the request's
  * parameters. */
 enum err_code row_writer_check_unnamed(const struct request_context *context,
-                                       struct err *err) MUST_USE;
+                                       struct err *err);
 /* `,"params":{…}` of a head; nothing without parameters. */
 void row_writer_add_params(const struct request_context *context, struct strbuf *out);
 
@@ -137,39 +135,39 @@ void row_writer_add_params(const struct request_context *context, struct strbuf 
 enum err_code rows_split(const struct request_context *context,
                          struct str value,
                          struct work *out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* [{"sl": 5.1, …}, …] */
 enum err_code rows_records(const struct request_context *context,
                            struct str value,
                            struct work *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* `inputs` and `instances`: records, {"sl": [5.1, …], …}, or a list of items. */
 enum err_code rows_inputs(const struct request_context *context,
                           struct str value,
                           struct work *out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* A list whose items the model gets as they are; field: NULL: anything. */
 enum err_code rows_values(const struct request_context *context,
                           const struct field *field,
                           struct str list,
                           struct work *out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* An object that is passed to the model unchanged, such as a chat. For Python,
  * parameters in it are passed separately. */
 enum err_code rows_whole(const struct request_context *context,
                          struct str object,
                          struct work *out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 /* A table with commas, the first line its header. */
 enum err_code rows_csv(const struct request_context *context,
                        struct str text,
                        struct work *out,
-                       struct err *err) MUST_USE;
+                       struct err *err);
 /* A file of Parquet, which only python reads, and the model checks. */
 enum err_code rows_parquet(const struct request_context *context,
                            struct str file,
                            struct work *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* ---- ubjson.c: reads the structure of a Universal Binary JSON document, as XGBoost
  * writes it. */

@@ -135,7 +135,7 @@ static enum err_code read_part(const struct source *source,
     if (node == NULL) {
         return ERR_OK;
     }
-    struct err why = { 0 };
+    struct err why = {};
     AUTO_JSON json_t *value = NULL;
     if (node->kind == YAML_SCALAR && yaml_scalar_kind(node) == YAML_STR) {
         if (json_parse(node->text, node->text_len, &value, &why) != ERR_OK) {
@@ -159,7 +159,7 @@ static void read_outputs(const struct source *source,
                          const struct yaml_node *signature,
                          struct mlmodel *out)
 {
-    struct err ignored = { 0 };
+    struct err ignored = {};
     const struct source quiet = { .name = source->name, .err = &ignored };
     AUTO_JSON json_t *outputs = NULL;
     if (read_part(&quiet, signature, "outputs", &outputs) == ERR_OK) {
@@ -192,7 +192,7 @@ static enum err_code read_signature(const struct source *source,
     if (code != ERR_OK) {
         return code;
     }
-    struct err why = { 0 };
+    struct err why = {};
     if (signature_read(inputs, params, &out->signature, &why) != ERR_OK) {
         return yaml_err(source->err, source->name, node, "signature: %s", why.msg);
     }

@@ -62,7 +62,7 @@ struct signature {
 enum err_code signature_read(const json_t *inputs,
                              const json_t *params,
                              struct signature **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* NULL allowed. */
 void signature_destroy(struct signature *signature);
 
@@ -109,7 +109,7 @@ struct mlmodel {
 enum err_code mlmodel_parse(struct str text,
                             const char *source,
                             struct mlmodel *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* The library that saved the model in its own format; MODEL_PYTHON: none. */
 enum model_kind mlmodel_library(const struct mlmodel *model);
 /* If the model's file decides its class: `text`, from which `model` was parsed, changed
@@ -144,7 +144,7 @@ enum err_code cell_add_json(struct cells *cells,
                             const struct field *field,
                             struct str value,
                             struct strbuf *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- datetime.c: normalises datetime cells to "2026-01-02T03:04:05" in UTC, keeping
  * any fractional seconds. */
@@ -246,7 +246,7 @@ enum err_code request_read(const struct mlmodel *model,
                            const char *type,
                            struct str body,
                            struct work *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* Checks the `params` of future requests. ERR_INVALID: not a JSON object, a name that
  * the signature lacks, or a value of the wrong type. If it declares none, they only
@@ -254,7 +254,7 @@ enum err_code request_read(const struct mlmodel *model,
 enum err_code request_check_params(const struct mlmodel *model,
                                    struct str json,
                                    warn_fn *warn,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* Builds the response body from the model's output, one JSON value. Python's NaN and
  * infinities become null. bare: as in the request's work. */
@@ -276,7 +276,7 @@ struct response_rows {
 enum err_code response_split(struct str response,
                              size_t rows,
                              struct response_rows *out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* ---- table_inputs.c: applies a model's signature to the columns of a table, for files
  * and request bodies alike. A signature may be NULL. */

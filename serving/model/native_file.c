@@ -31,7 +31,7 @@ static const char *xgboost_class(struct str head)
 static struct library library_of(struct str head)
 {
     AUTO_STRBUF struct strbuf room = STRBUF_INIT(SIZE_MAX / 2);
-    struct plain_pieces pieces = { 0 };
+    struct plain_pieces pieces = {};
     struct str text = plain_text_piece(&pieces, head, &room);
     if (str_starts(head, STR_LIT("CBM1"))) {
         return (struct library){ "catboost",

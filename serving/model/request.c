@@ -113,8 +113,8 @@ param_value(const struct field *field, struct str value, char **out, struct err 
     }
     strbuf_fini(&cells.room);
     if (code != ERR_OK) {
-        err_set(err, ERR_INVALID, "parameter '%s': %s", field->name,
-                err != NULL ? err->msg : "");
+        (void)err_set(err, ERR_INVALID, "parameter '%s': %s", field->name,
+                      err != NULL ? err->msg : "");
         return ERR_INVALID;
     }
     if (field->type == FIELD_REAL
@@ -212,7 +212,7 @@ enum err_code request_check_params(const struct mlmodel *model,
                                    struct err *err)
 {
     struct str given = { .len = 0 };
-    struct err why = { 0 };
+    struct err why = {};
     if (json_view_check(json, &given, &why) != ERR_OK) {
         return err_set(err, ERR_INVALID, "'params' is not valid JSON: %s", why.msg);
     }
@@ -282,7 +282,7 @@ static enum err_code read_json(struct request_context *context,
 {
     struct str body = { .len = 0 };
     struct str values[KEY_NR] = { { .len = 0 } };
-    struct err why = { 0 };
+    struct err why = {};
     if (json_view_check(text, &body, &why) != ERR_OK) {
         return err_set(err, ERR_USAGE, "the body is not valid JSON: %s", why.msg);
     }

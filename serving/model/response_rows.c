@@ -50,7 +50,7 @@ static bool is_list_of(struct str json, size_t rows)
 static void add_row(struct response_column *columns, size_t len, struct strbuf *out)
 {
     for (size_t i = 0; i < len; i++) {
-        struct str value = { 0 };
+        struct str value = {};
         (void)json_items_next(&columns[i].values, NULL, &value);
         strbuf_addc(out, i == 0 ? '{' : ',');
         strbuf_add_str(out, columns[i].key);
@@ -63,9 +63,9 @@ static void add_row(struct response_column *columns, size_t len, struct strbuf *
 /* False: it is no object of columns. */
 static bool split_columns(struct str json, size_t rows, struct response_rows *out)
 {
-    AUTO_VEC VEC(struct response_column) columns = { 0 };
+    AUTO_VEC VEC(struct response_column) columns = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(RESPONSE_BYTES_MAX);
-    AUTO_VEC VEC(size_t) ends = { 0 };
+    AUTO_VEC VEC(size_t) ends = {};
     struct str key;
     struct str list;
     if (json_view_check(json, &json, NULL) != ERR_OK) {

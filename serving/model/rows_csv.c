@@ -10,7 +10,7 @@ static enum err_code bad_csv(enum err_code code, struct err *err)
     if (code != ERR_INVALID) {
         return code;
     }
-    const struct err cause = err != NULL ? *err : (struct err){ 0 };
+    const struct err cause = err != NULL ? *err : (struct err){};
     return err_set(err, ERR_USAGE, "CSV: %s", cause.msg);
 }
 
@@ -109,7 +109,7 @@ enum err_code rows_csv(const struct request_context *context,
                        struct err *err)
 {
     /* The reader borrows it until the last row. */
-    CLEANUP(map_str_fini) struct map_str inputs = { 0 };
+    CLEANUP(map_str_fini) struct map_str inputs = {};
     AUTO_TABLE_READER struct table_reader table = { .cells = NULL };
     AUTO_NAMES struct names names = { .len = 0 };
     AUTO_ROW_WRITER struct row_writer writer = { .context = context };

@@ -91,7 +91,7 @@ enum err_code rows_values(const struct request_context *context,
         count++;
         item = take_id(context->model->id_column, field != NULL ? field->parts : NULL,
                        field != NULL ? field->parts_len : 0, item, &rest, &ids);
-        struct err why = { 0 };
+        struct err why = {};
         if (cell_add_json(&cells, field, item, &lines, &why) != ERR_OK) {
             code = err_set(err, ERR_INVALID, "item %u: %s", count, why.msg);
         }

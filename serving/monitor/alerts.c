@@ -130,7 +130,7 @@ static void on_delivered(const void *ctx, json_t *tag)
 {
     const struct where *where = ctx;
     AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = where_track(where, EP_RUN_DELETE_TAG, tag, &response, &err);
     if (code != ERR_OK && code != ERR_NOTFOUND) {
         where->warn("a restart may repeat the delivered drift alert: %s", err.msg);
@@ -147,7 +147,7 @@ static void notify_target(const struct alerts *alerts,
         json_pack("{sssIso}", "key", key, "time", (json_int_t)clock_wall().ms, "alert",
                   json_deep_copy(body));
     AUTO_FREE char *text = json_dump_line(record);
-    struct err err = { 0 };
+    struct err err = {};
     if (put_pair(alerts, EP_RUN_SET_TAG, window, key, text, &err) != ERR_OK) {
         alerts->where->warn("cannot keep the drift alert for a restart: %s", err.msg);
     }
@@ -173,7 +173,7 @@ static void notify_target(const struct alerts *alerts,
 static void
 tag_alert(const struct alerts *alerts, const struct window *window, const char *text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (put_pair(alerts, EP_RUN_SET_TAG, window, "drift.alert", text, &err) != ERR_OK
         || put_pair(alerts, EP_VERSION_SET_TAG, window, "winnow.drift.alert", text,
                     &err)
@@ -263,7 +263,7 @@ resend_undelivered(const struct pass *pass, const struct window *saved, struct e
     if (targets == 1 || alerts->resent_version == saved->version) {
         return ERR_OK;
     }
-    AUTO_WINDOWS struct windows windows = { .all = { 0 } };
+    AUTO_WINDOWS struct windows windows = { .all = {} };
     const struct window_query query = { .model = saved->model,
                                         .version = saved->version,
                                         .newest = WINDOW_RETENTION };
@@ -432,7 +432,7 @@ static enum err_code evaluate_windows(struct pass *pass,
                                         .length_ms = &saved->length_ms,
                                         .newest = WINDOWS_MAX };
     windows_fini(windows);
-    *windows = (struct windows){ .all = { 0 } };
+    *windows = (struct windows){ .all = {} };
     pass->state[0] = '\0';
     pass->previous = "";
     pass->undecided = 0;

@@ -140,8 +140,7 @@ void sample_share(const struct sample *sample, struct sample *out);
  */
 void sample_print(const struct sample *sample, bool with_rows, struct strbuf *out);
 /* Merges a stored sample into this one. Of rows with one id the earliest stays. */
-enum err_code
-sample_merge(struct sample *sample, struct str text, struct err *err) MUST_USE;
+enum err_code sample_merge(struct sample *sample, struct str text, struct err *err);
 
 /* ---- window.c: stores the samples of a model version as runs, one per window, and
  * reads them. Each process writes files of its own into the run, and readers merge
@@ -181,7 +180,7 @@ struct window_query {
 enum err_code window_list(struct look *look,
                           const struct window_query *query,
                           struct windows *out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* Merges what all processes have saved; `out` needs no sample_init, and sample_fini
  * also after an error. It has no rows once they have expired. Processes that keep no
@@ -191,7 +190,7 @@ enum err_code window_read(struct look *look,
                           const struct window *window,
                           struct sample *out,
                           json_t *profiles,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* What one process saves. */
 struct window_part {
@@ -208,24 +207,24 @@ struct window_part {
 enum err_code window_save(const struct where *where,
                           struct window *window,
                           const struct window_part *part,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* Replaces the error of a save if its model is gone, which any of its requests may be
  * the first to notice. */
 enum err_code window_explain_error(const struct where *where,
                                    const struct window *window,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 /* Stores or replaces an artifact of a run. */
 enum err_code window_put_file(const struct where *where,
                               const char *run,
                               const char *path,
                               struct str content,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* Appends an artifact's content. ERR_NOTFOUND: the run does not have it. */
 enum err_code window_get_file(struct look *look,
                               const char *run,
                               const char *path,
                               struct strbuf *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* A JSON artifact of a trial that evaluated a version. */
 struct window_result {
@@ -244,7 +243,7 @@ char *window_share_result(const struct where *where,
 
 /* Deletes the expired rows of all versions of the model. Runs and metrics stay. */
 enum err_code
-window_expire(const struct where *where, const char *model, struct err *err) MUST_USE;
+window_expire(const struct where *where, const char *model, struct err *err);
 
 /* ---- recorder.c: samples a server's predictions by version and window. Runs on the
  * caller's loop, and saves on its thread pool, one window at a time and oldest first.
@@ -295,14 +294,12 @@ struct recorder_version {
 };
 
 /* keep: the value of --keep; may be NULL. */
-enum err_code recorder_set_keep(struct recorder_config *config,
-                                const char *keep,
-                                struct err *err) MUST_USE;
+enum err_code
+recorder_set_keep(struct recorder_config *config, const char *keep, struct err *err);
 /* Makes requests to the model yield their ids. ERR_USAGE: it is not registered; the
  * folder is then closed. */
-enum err_code recorder_prepare(struct model_folder *folder,
-                               const char *id_column,
-                               struct err *err) MUST_USE;
+enum err_code
+recorder_prepare(struct model_folder *folder, const char *id_column, struct err *err);
 
 struct recorder *recorder_create(const struct recorder_config *config) MUST_USE;
 /* A registered version becomes active. */
@@ -326,7 +323,7 @@ enum err_code recorder_save_file(const struct recorder_config *config,
                                  const struct model_folder *folder,
                                  const struct sample *sample,
                                  const char *source,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* ---- alerts.c: evaluates each saved window for drift, stores the report in its run,
  * and sends alerts. */
@@ -435,14 +432,14 @@ enum err_code reference_read(struct look *look,
                              const char *model,
                              int64_t version,
                              json_t **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* Parses a JSON artifact, such as a reference or a report. */
 enum err_code reference_read_file(struct look *look,
                                   const char *run,
                                   const char *path,
                                   json_t **out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 /* ---- report.c: the drift report of a window, which the command, the page, /metrics
  * and alerts all show. docs/reference/json.md describes its fields. Pure. */
@@ -455,8 +452,7 @@ json_t *report_make(const json_t *reference,
 
 /* texts: conditions such as "missing < 0.01", for every column. A column that fails one
  * lists it in "failed" and counts as drifting. report NULL: only parses them. */
-enum err_code
-report_require(json_t *report, const json_t *texts, struct err *err) MUST_USE;
+enum err_code report_require(json_t *report, const json_t *texts, struct err *err);
 
 /* ---- report_window.c: the drift reports of stored windows. Blocking. */
 
@@ -469,7 +465,7 @@ enum err_code report_of_window(struct look *look,
                                const json_t *reference,
                                const struct window *window,
                                json_t **out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* Appends at least one report, newest first, each with "model", "version" and "window".
  * id: the beginning of a window's run id; NULL: all windows of the query. */
@@ -478,6 +474,6 @@ enum err_code report_list(struct look *look,
                           const char *id,
                           const json_t *requirements,
                           json_t *reports,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 #endif

@@ -69,8 +69,8 @@ size_t profile_bins(const json_t *column)
     size_t edges = json_array_size(json_object_get(column, "edges"));
     size_t categories = json_array_size(json_object_get(column, "categories"));
     return 2
-           + (edges > 0 ? 2 * min_u64(edges, DRIFT_EDGES_MAX)
-                        : min_u64(categories, DRIFT_CATEGORIES_MAX));
+           + (edges > 0 ? 2 * MIN_OF(edges, DRIFT_EDGES_MAX)
+                        : MIN_OF(categories, DRIFT_CATEGORIES_MAX));
 }
 
 static void tally_init(struct tally *tally, const json_t *column)
@@ -101,7 +101,7 @@ static void tally_add(struct tally *tally, const struct row_cell *cell)
         }
     } else if (cell->kind == ROW_NUMBER
                || num_parse_f64(cell->text, &number) == ERR_OK) {
-        size_t edges = min_u64(tally->bins / 2 - 1, DRIFT_EDGES_MAX);
+        size_t edges = MIN_OF(tally->bins / 2 - 1, DRIFT_EDGES_MAX);
         tally->counts[drift_bin(tally->edges, edges, number)]++;
     } else {
         tally->texts++;
@@ -242,7 +242,7 @@ static int compare_categories(const void *a, const void *b)
 /* The most frequent first, and equally frequent ones in byte order. */
 static json_t *choose_categories(struct values *values)
 {
-    AUTO_VEC VEC(struct category) all = { 0 };
+    AUTO_VEC VEC(struct category) all = {};
     json_t *list = json_array();
     for (size_t i = 0; i < values->numbers.len; i++) {
         vec_push(&values->texts, number_text(values->numbers.ptr[i]));
@@ -291,7 +291,7 @@ profile_reference(const struct sample *sample, json_t *layout, bool is_classifie
 {
     AUTO_JSON json_t *reference = json_object();
     json_t *columns = json_array();
-    struct map_str found = { 0 };
+    struct map_str found = {};
     const char *name = NULL;
     void *item = NULL;
     for (size_t at = 0; map_u64_next(&sample->rows, &at, NULL, &item);) {

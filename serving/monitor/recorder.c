@@ -246,7 +246,7 @@ static void job_save(void *arg)
     struct window *window = &job->open->window;
     const struct window_part part = { job->open->writer, NULL, &job->open->files,
                                       &job->sample, .is_ended = job->is_ended };
-    struct err why = { 0 };
+    struct err why = {};
     /* First, because it may make room on a full disk. */
     if (!mono_before(clock_mono(), recorder->expire_at)) {
         bool is_done = window_expire(config->where, window->model, &why) == ERR_OK;
@@ -273,13 +273,12 @@ static void job_run(uv_work_t *work)
 #endif
 }
 
-static void job_done(uv_work_t *work, int status)
+static void job_done(uv_work_t *work, int)
 {
     struct recorder *recorder = container_of(work, struct recorder, job.work);
     struct job *job = &recorder->job;
     struct open_window *open = mem_take(&job->open);
     bool is_saved = job->code == ERR_OK;
-    UNUSED(status);
     if (job->err.code != ERR_OK && !recorder->is_failing) {
         recorder->config.where->warn(
             "monitoring of %s/%" PRId64 ": %s%s%s", open->version->model,

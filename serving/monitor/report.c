@@ -301,10 +301,10 @@ enum err_code report_require(json_t *report, const json_t *texts, struct err *er
         size_t at = 0;
         code = expr_parse(str_from(text), space, &expr, &at, err);
         if (code != ERR_OK) {
-            err_wrap(err,
-                     "--require '%.100s' (it can use gap, missing, unseen, "
-                     "out_of_range and reference_missing)",
-                     text);
+            (void)err_wrap(err,
+                           "--require '%.100s' (it can use gap, missing, unseen, "
+                           "out_of_range and reference_missing)",
+                           text);
         }
         for (size_t k = 0; k < json_array_size(columns) && code == ERR_OK; k++) {
             require(json_array_get(columns, k), expr, space);

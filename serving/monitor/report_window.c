@@ -3,6 +3,7 @@
 #include "serving/monitor/monitor.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 
 #define STALE_MS ((int64_t)60 * 60 * 1000)
@@ -55,7 +56,7 @@ static void mark_if_stale(json_t *report)
     json_t *window = json_object_get(report, "window");
     int64_t length_ms = json_int(window, "length_ms");
     int64_t age_ms = clock_wall().ms - json_int(window, "start_time") - length_ms;
-    if (length_ms > 0 && age_ms > (length_ms < STALE_MS ? length_ms : STALE_MS)) {
+    if (length_ms > 0 && age_ms > (MIN_OF(length_ms, STALE_MS))) {
         char age[NUM_TEXT_SIZE];
         num_format_duration_ms(age_ms - age_ms % (age_ms > STALE_MS ? 60000 : 1000),
                                age);
@@ -113,8 +114,8 @@ static enum err_code prefer_rescored(struct look *look,
                                      struct window *newest,
                                      struct err *err)
 {
-    AUTO_WINDOWS struct windows files = { .all = { 0 } };
-    query.length_ms = &(const int64_t){ 0 };
+    AUTO_WINDOWS struct windows files = { .all = {} };
+    query.length_ms = &(const int64_t){};
     query.by_end = true;
     enum err_code code = window_list(look, &query, &files, err);
     if (files.all.len > 0
@@ -133,7 +134,7 @@ enum err_code report_list(struct look *look,
                           json_t *reports,
                           struct err *err)
 {
-    AUTO_WINDOWS struct windows windows = { .all = { 0 } };
+    AUTO_WINDOWS struct windows windows = { .all = {} };
     enum err_code code = report_require(NULL, requirements, err);
     code = code == ERR_OK ? window_list(look, query, &windows, err) : code;
     if (code == ERR_OK && query->newest == 1 && windows.all.len == 1) {

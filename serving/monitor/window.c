@@ -92,7 +92,7 @@ static enum err_code search(struct look *look,
                             struct err *err)
 {
     AUTO_JSON json_t *experiment = NULL;
-    struct err why = { 0 };
+    struct err why = {};
     size_t max = query->newest;
     enum err_code code = find_experiment(look, query->model, &experiment, &why);
     if (code != ERR_OK) {
@@ -513,7 +513,7 @@ enum err_code window_explain_error(const struct where *where,
                                    struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
-    struct err why = { 0 };
+    struct err why = {};
     int64_t created = 0;
     /* Not ERR_NOTFOUND: the window can be saved if the change is undone. */
     if ((err->code == ERR_NOTFOUND || err->code == ERR_DENIED)
@@ -567,7 +567,7 @@ static enum err_code share_result(const struct where *where,
 char *window_share_result(const struct where *where, const struct window_result *result)
 {
     AUTO_FREE char *run = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (share_result(where, result, &run, &err) == ERR_OK) {
         return mem_take(&run);
     }

@@ -36,8 +36,8 @@ enum err_code private_experiment_open(const struct where *where,
     enum err_code code = look_open(where, &look, err);
     code = code == ERR_OK ? look_track(look, EP_WHOAMI, request, &caller, err) : code;
     if (!json_flag(caller, "has_users")) {
-        /* Neither a released coordinator nor a missing home has users. */
-        return code == ERR_UNSUPPORTED || code == ERR_NOTFOUND ? ERR_OK : code;
+        /* A missing home has no users. */
+        return code == ERR_NOTFOUND ? ERR_OK : code;
     }
     out->name = mem_printf(PRIVATE_EXPERIMENT_PREFIX "%s", json_text(caller, "name"));
     code = find_id(look, out, err);

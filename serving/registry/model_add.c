@@ -223,7 +223,7 @@ model_add_version(const struct model_add *add, int64_t *version_out, struct err 
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *answer = NULL;
-    AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
+    AUTO_MODEL_FILES struct model_files files = { .all = {} };
     bool is_new = false;
     /* All that can be wrong is found before anything is made. */
     enum err_code code = put_source(add, request, &files, err);

@@ -157,7 +157,7 @@ enum err_code model_files_find(const char *path,
                                struct err *err)
 {
     struct stat status;
-    AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
+    AUTO_MODEL_FILES struct model_files files = { .all = {} };
     if (stat(path, &status) != 0) {
         return err_set_errno(err, errno, "no model at '%s'", path);
     }
@@ -174,7 +174,7 @@ enum err_code model_files_find(const char *path,
                                          : add_mlmodel(path, warn, &files, err);
     if (code == ERR_OK) {
         *out = files;
-        files = (struct model_files){ .all = { 0 } };
+        files = (struct model_files){ .all = {} };
     }
     return code;
 }
@@ -200,7 +200,7 @@ check_quota(const struct where *where, uint64_t size, struct err *err)
 {
     AUTO_JSON json_t *args = json_pack("{sI}", ARTIFACT_ROOM_ARG, (json_int_t)size);
     AUTO_JSON json_t *response = NULL;
-    struct err why = { 0 };
+    struct err why = {};
     if (size > 0
         && where_request(where, ARTIFACT_PUT_VERB, args, &response, &why) == ERR_FULL) {
         return err_set(err, ERR_FULL, "%s", why.msg);
@@ -300,10 +300,10 @@ enum err_code model_files_keep(const struct where *where,
         return code;
     }
     for (size_t i = 0; i < files->all.len && code == ERR_OK; i++) {
-        struct err cause = { 0 };
+        struct err cause = {};
         code = model_file_store(where, id, &files->all.ptr[i], &cause);
         if (code != ERR_OK) {
-            err_set(err, code, "'%.100s': %s", files->all.ptr[i].path, cause.msg);
+            (void)err_set(err, code, "'%.100s': %s", files->all.ptr[i].path, cause.msg);
         }
     }
     if (code == ERR_OK) {

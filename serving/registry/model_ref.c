@@ -9,6 +9,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "base/vec.h"
@@ -49,7 +50,7 @@ static enum err_code not_found(struct look *look, const char *name, struct err *
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *answer = NULL;
-    VEC(const char *) names = { 0 };
+    VEC(const char *) names = {};
     json_put_i64(request, "max_results", 1000);
     enum err_code code = look_track(look, EP_MODEL_SEARCH, request, &answer, err);
     const json_t *all = json_object_get(answer, "registered_models");
@@ -83,7 +84,7 @@ static int64_t find_latest(const json_t *model, const char *word)
         const char *stage = json_str(row, "current_stage");
         bool fits = strcasecmp(word, "latest") == 0 || strcasecmp(word, stage) == 0;
         int64_t version = fits ? version_of(row) : 0;
-        found = version > found ? version : found;
+        found = MAX_OF(version, found);
     }
     return found;
 }

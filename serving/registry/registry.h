@@ -38,7 +38,7 @@ void private_experiment_fini(struct private_experiment *experiment);
  * and evaluations, which the readers of Default may have no right to see. */
 enum err_code private_experiment_open(const struct where *where,
                                       struct private_experiment *out,
-                                      struct err *err) MUST_USE;
+                                      struct err *err);
 
 /* Whether the caller is known to have no more than READ on the registered model. */
 bool model_is_read_only(struct look *look, const char *name);
@@ -54,9 +54,8 @@ struct model_add {
     const char *description; /* may be NULL */
 };
 
-enum err_code model_add_version(const struct model_add *add,
-                                int64_t *version_out,
-                                struct err *err) MUST_USE;
+enum err_code
+model_add_version(const struct model_add *add, int64_t *version_out, struct err *err);
 
 /* ---- model_files.c: stores a local model in a home as an MLflow 3 logged model.
  * Blocking. */
@@ -78,7 +77,7 @@ struct model_files {
 enum err_code model_files_find(const char *path,
                                warn_fn *warn,
                                struct model_files *out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 void model_files_fini(struct model_files *files);
 #define AUTO_MODEL_FILES CLEANUP(model_files_fini)
 
@@ -86,7 +85,7 @@ void model_files_fini(struct model_files *files);
 enum err_code model_file_store(const struct where *where,
                                const char *id,
                                const struct model_file *file,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* Stores the files as a logged model named after `name`; *id_out is owned. After a
  * failure the model is deleted, unless the coordinator is unreachable. */
@@ -94,7 +93,7 @@ enum err_code model_files_keep(const struct where *where,
                                const struct model_files *files,
                                const char *name,
                                char **id_out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* ---- model_ref.c: resolves a reference to a registered model or one of its versions.
  */
@@ -114,21 +113,19 @@ const char *model_path(const char *text);
 
 /* NAME, NAME/3, NAME/latest, NAME/STAGE (its highest version there) or NAME@ALIAS, each
  * also after "models:/". ERR_NOTFOUND proposes the nearest name. */
-enum err_code model_find(struct look *look,
-                         const char *text,
-                         struct model_ref *out,
-                         struct err *err) MUST_USE;
+enum err_code
+model_find(struct look *look, const char *text, struct model_ref *out, struct err *err);
 /* As model_find; ERR_USAGE when it is not one version. */
 enum err_code model_find_version(struct look *look,
                                  const char *text,
                                  struct model_ref *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* ERR_USAGE if it has an alias or is in Staging or Production. `text` names it in the
  * message. */
 enum err_code model_check_unused(struct look *look,
                                  const struct model_ref *ref,
                                  const char *text,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* A request's fields `name`, and `version` if there is one; a new object. */
 json_t *model_ref_args(const struct model_ref *ref);
 
@@ -152,21 +149,20 @@ json_t *event_shape(const json_t *event);
 enum err_code version_get(struct look *look,
                           const struct model_ref *ref,
                           json_t **out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* The run that the version comes from, as `winnow runs` has it; NULL if it is not in
  * this home. */
 enum err_code version_find_run(struct look *look,
                                const json_t *version,
                                json_t **out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* Its open requests for a stage transition; a new array, also after an error. */
 enum err_code version_find_requests(struct look *look,
                                     const json_t *row,
                                     json_t **out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 /* Adds the run's name as "run" and the requested stages as "requested". */
-enum err_code
-version_add_context(struct look *look, json_t *row, struct err *err) MUST_USE;
+enum err_code version_add_context(struct look *look, json_t *row, struct err *err);
 
 /* A request for an alias or stage, as winnow prints it; new. */
 json_t *request_shape(const json_t *request);

@@ -8,6 +8,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/ids.h"
 
 void models_take(json_t *to, const char *as, const json_t *from, const char *name)
@@ -53,7 +54,7 @@ json_t *model_shape(const json_t *model)
         const char *stage = json_text(version, "current_stage");
         int64_t number = 0;
         IGNORE_ERR(json_opt_i64(version, "version", "", &number, NULL), "it is one");
-        greatest = number > greatest ? number : greatest;
+        greatest = MAX_OF(number, greatest);
         if (strcmp(stage, "None") != 0) {
             json_put_i64(stages, stage, number);
         }

@@ -89,7 +89,7 @@ static void reply(struct chunk *chunk, size_t row, struct reply reply)
 enum err_code chunk_set_response(
     struct chunk *chunk, size_t from, size_t to, struct str response, struct err *err)
 {
-    struct response_rows rows = { 0 };
+    struct response_rows rows = {};
     enum err_code code = response_split(keep(chunk, response), to - from, &rows, err);
     for (size_t i = 0; i < rows.values.len && code == ERR_OK; i++) {
         reply(chunk, from + i, (struct reply){ ERR_OK, rows.values.ptr[i] });

@@ -48,17 +48,13 @@ struct journal {
 };
 
 /* Reads it, or makes an empty one. ERR_LOCKED: another process writes this output. */
-enum err_code
-journal_open(const char *path, struct journal *out, struct err *err) MUST_USE;
+enum err_code journal_open(const char *path, struct journal *out, struct err *err);
 /* Restarts the journal with this head, which is borrowed. */
-enum err_code
-journal_begin(struct journal *journal, json_t *head, struct err *err) MUST_USE;
+enum err_code journal_begin(struct journal *journal, json_t *head, struct err *err);
 /* Forgets the marks from `len` on. */
+enum err_code journal_cut(struct journal *journal, size_t len, struct err *err);
 enum err_code
-journal_cut(struct journal *journal, size_t len, struct err *err) MUST_USE;
-enum err_code journal_add(struct journal *journal,
-                          const struct journal_mark *mark,
-                          struct err *err) MUST_USE;
+journal_add(struct journal *journal, const struct journal_mark *mark, struct err *err);
 /* Removes the file; it stays open. */
 void journal_remove(struct journal *journal);
 void journal_close(struct journal *journal);
@@ -71,7 +67,7 @@ void journal_close(struct journal *journal);
 enum err_code model_hash(const char *directory,
                          const char *output,
                          struct blob_hash *out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* ---- object_rows.c: reads rows that are JSON objects: one per line, spread over
  * lines, or the items of a list. Pure. */
@@ -93,7 +89,7 @@ enum err_code object_rows_next(const struct row_columns *columns,
                                const struct form *form,
                                struct chunk *chunk,
                                struct strbuf *label,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* Adds the fields of the text's objects as columns, in the order of their first
  * appearance. False: some object has them in another order. */
 bool object_rows_columns(struct object_reader reader, struct row_columns *out);
@@ -134,9 +130,8 @@ void predictions_find(struct predictions *out,
                       bool errors);
 /* For a later process; new reference. */
 json_t *predictions_save(const struct predictions *predictions);
-enum err_code predictions_load(struct predictions *out,
-                               const json_t *saved,
-                               struct err *err) MUST_USE;
+enum err_code
+predictions_load(struct predictions *out, const json_t *saved, struct err *err);
 
 /* Appends the names, as cells of a header. */
 void predictions_titles(const struct predictions *predictions,
@@ -149,7 +144,7 @@ enum err_code predictions_add(const struct predictions *predictions,
                               const struct form *form,
                               const struct reply *reply,
                               struct strbuf *out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* ---- table_rows.c: formats the rows of a table for requests and for the output. Pure.
  */
@@ -159,7 +154,7 @@ enum err_code predictions_add(const struct predictions *predictions,
 enum err_code table_rows_columns(const struct table_reader *table,
                                  const struct map_str *inputs,
                                  struct row_columns *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Declares the types that the signature gives the columns. */
 void table_rows_declare(struct table_reader *table,
                         const struct row_columns *columns,
@@ -174,7 +169,6 @@ void table_rows_add(const struct table_reader *table,
                     struct chunk *chunk,
                     struct strbuf *label);
 /* Whether JSON can hold the row's unused cells. The reader has checked the others. */
-enum err_code table_rows_check_utf8(const struct table_reader *table,
-                                    struct err *err) MUST_USE;
+enum err_code table_rows_check_utf8(const struct table_reader *table, struct err *err);
 
 #endif

@@ -42,7 +42,7 @@ static enum err_code take_object(struct object_reader *reader,
     }
     reader->at += text.len;
     if (code != ERR_OK) {
-        err_wrap(err, "within the object");
+        (void)err_wrap(err, "within the object");
         return ERR_INVALID;
     }
     return ERR_OK;

@@ -2,6 +2,8 @@
 /* pace.c – adapts the number of rows in flight to the response time. */
 #include "serving/score/internal.h"
 
+#include "base/minmax.h"
+
 /* Chunks per worker: one in progress, and the rest queued. */
 #define CHUNKS_EACH 4
 /* Larger chunks are no faster, and more work is lost when a worker fails. */
@@ -27,18 +29,18 @@ void pace_init(struct pace *pace, size_t workers)
 size_t pace_chunk(const struct pace *pace, size_t open)
 {
     size_t rows = pace->rows / least(pace);
-    rows = rows < 1 ? 1 : rows;
-    rows = rows > CHUNK_ROWS_MAX ? CHUNK_ROWS_MAX : rows;
+    rows = MAX_OF(1, rows);
+    rows = MIN_OF(CHUNK_ROWS_MAX, rows);
     return open + rows <= pace->rows || open == 0 ? rows : 0;
 }
 
 void pace_completed(struct pace *pace, size_t rows, int64_t ms)
 {
-    size_t most = ROWS_MAX > least(pace) ? ROWS_MAX : least(pace);
+    size_t most = MAX_OF(ROWS_MAX, least(pace));
     if (ms < SOON_MS) {
-        pace->rows = pace->rows + rows < most ? pace->rows + rows : most;
+        pace->rows = MIN_OF(pace->rows + rows, most);
     } else if (ms > LATE_MS) {
-        size_t fewer = pace->rows - (rows < pace->rows / 2 ? rows : pace->rows / 2);
-        pace->rows = fewer > least(pace) ? fewer : least(pace);
+        size_t fewer = pace->rows - (MIN_OF(rows, pace->rows / 2));
+        pace->rows = MAX_OF(fewer, least(pace));
     }
 }

@@ -93,7 +93,7 @@ static void fail(struct pipeline *pipeline, const struct err *err)
 
 void pipeline_fail(struct pipeline *pipeline, enum err_code code, const char *why)
 {
-    struct err err = { 0 };
+    struct err err = {};
     (void)err_set(&err, code, "%s", why);
     fail(pipeline, &err);
     end_if_idle(pipeline);
@@ -154,12 +154,12 @@ static void refused(struct pipeline *pipeline,
 static void
 submit(struct pipeline *pipeline, const struct request *request, struct work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct request *open = mem_dup(request, sizeof *request);
     uint64_t number = ++pipeline->last_request;
     open->sent_at = clock_mono();
     open->work =
-        pipeline->config.sample != NULL ? work_for_sample(work) : (struct work){ 0 };
+        pipeline->config.sample != NULL ? work_for_sample(work) : (struct work){};
     (void)map_u64_set(&pipeline->requests, number, open);
     enum err_code code = dispatcher_submit(pipeline->dispatcher, number, work, &err);
     if (code == ERR_OK) {
@@ -211,8 +211,8 @@ static void submit_retries(struct pipeline *pipeline)
 {
     struct request request;
     while (pipeline->code == ERR_OK && next_retry(pipeline, &request)) {
-        struct work work = { 0 };
-        struct err err = { 0 };
+        struct work work = {};
+        struct err err = {};
         enum err_code code = make_request(pipeline, request.chunk, request.from,
                                           request.to, &work, &err);
         if (code == ERR_OK) {
@@ -229,7 +229,7 @@ void pipeline_completed(struct pipeline *pipeline,
                         struct str text)
 {
     AUTO_FREE struct request *request = map_u64_del(&pipeline->requests, number);
-    struct err err = { 0 };
+    struct err err = {};
     if (request == NULL) {
         return;
     }
@@ -283,12 +283,11 @@ static void queue_rows(struct pipeline *pipeline, struct chunk *chunk)
     }
 }
 
-static void on_read(uv_work_t *work, int status)
+static void on_read(uv_work_t *work, int)
 {
     struct pipeline *pipeline = work->data;
     struct job *job = &pipeline->reading;
     struct chunk *chunk = mem_take(&job->chunk);
-    UNUSED(status);
     job->busy = false;
     pipeline->read_all = pipeline->read_all || chunk == NULL;
     if (chunk != NULL && pipeline->code != ERR_OK) {
@@ -307,7 +306,7 @@ static void on_read(uv_work_t *work, int status)
         } else {
             refused(pipeline, &all, job->refused, str_from(job->err.msg));
         }
-        job->request = (struct work){ 0 };
+        job->request = (struct work){};
     }
     pump(pipeline);
 }
@@ -317,7 +316,7 @@ run(struct pipeline *pipeline, struct job *job, uv_work_cb work, uv_after_work_c
 {
     job->busy = true;
     job->work.data = pipeline;
-    job->err = (struct err){ 0 };
+    job->err = (struct err){};
     int rc = uv_queue_work(pipeline->config.loop, &job->work, work, after);
     ASSERT(rc == 0);
 }
@@ -346,12 +345,11 @@ static void write_chunk(uv_work_t *work)
                     : writer_finish(pipeline->config.writer, &job->err);
 }
 
-static void on_written(uv_work_t *work, int status)
+static void on_written(uv_work_t *work, int)
 {
     struct pipeline *pipeline = work->data;
     struct job *job = &pipeline->writing;
     struct chunk *chunk = mem_take(&job->chunk);
-    UNUSED(status);
     job->busy = false;
     if (job->code != ERR_OK) {
         fail(pipeline, &job->err);

@@ -211,7 +211,7 @@ enum err_code predictions_add(const struct predictions *predictions,
     const struct column *first = &predictions->columns.list.ptr[0];
     enum err_code code = reply->code;
     if (code != ERR_OK) {
-        err_set(err, code, "%.*s", STR_ARG(reply->text));
+        (void)err_set(err, code, "%.*s", STR_ARG(reply->text));
     }
     if (first->sent != NULL) {
         code = add_fields(&predictions->columns, form, reply, out, err);

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 #include "client/points/points.h"
 #include "serving/score/internal.h"
@@ -88,7 +89,7 @@ static bool has_changed(const struct reader *reader)
 static enum err_code read_more(struct reader *reader, struct err *err)
 {
     /* Doubles the buffer, so that a long row is not parsed again too often. */
-    size_t want = reader->text.len > READ_BYTES ? reader->text.len : READ_BYTES;
+    size_t want = MAX_OF(reader->text.len, READ_BYTES);
     size_t had = reader->text.len;
     if (reader->base + had == 0 || table_file_is_compressed(reader->file)) {
         want = READ_COMPRESSED_BYTES;
@@ -101,18 +102,19 @@ static enum err_code read_more(struct reader *reader, struct err *err)
     }
     ssize_t n = failure->code == ERR_OK ? read(reader->fd, bytes, want) : -1;
     if (n < 0 && failure->code == ERR_OK && errno != EINTR) {
-        err_set_errno(failure, errno, "cannot read the file");
+        (void)err_set_errno(failure, errno, "cannot read the file");
     }
     if (n >= 0 && has_changed(reader)) {
-        err_set(failure, ERR_INVALID,
-                "the file changed while it was being read; run the command again");
+        (void)err_set(
+            failure, ERR_INVALID,
+            "the file changed while it was being read; run the command again");
     } else if (n >= 0
                && table_file_feed(reader->file, str_from_n(bytes, (size_t)n),
                                   &reader->text, failure)
                       == ERR_OK
                && memchr(strbuf_cstr(&reader->text) + had, '\0', reader->text.len - had)
                       != NULL) {
-        err_set(failure, ERR_INVALID, "not a text file: it contains NUL bytes");
+        (void)err_set(failure, ERR_INVALID, "not a text file: it contains NUL bytes");
     }
     if (failure->code != ERR_OK) {
         strbuf_truncate(&reader->text, had);
@@ -293,7 +295,7 @@ begin(struct reader *reader, const struct reader_config *config, struct err *err
         enough = enough || reader->text.len <= bytes || bytes >= ROW_BYTES_MAX;
     }
     reader->form = form_of(reader, config->output);
-    return code == ERR_OK ? code : (err_wrap(err, "%s", reader->path), code);
+    return code == ERR_OK ? code : ((void)err_wrap(err, "%s", reader->path), code);
 }
 
 enum err_code
@@ -430,7 +432,7 @@ enum err_code reader_pass(struct reader *reader,
     enum err_code code = fill(reader, len + 1, err);
     *same_out = false;
     if (code != ERR_OK) {
-        err_wrap(err, "%s", reader->path);
+        (void)err_wrap(err, "%s", reader->path);
         return code;
     }
     if (place->text < reader->base || reader->text.len < len) {
@@ -577,8 +579,8 @@ next_row(struct reader *reader, struct chunk *chunk, struct err *err)
                                     &reader->table.cells[i], &reader->warnings);
         }
     } else if (code != ERR_OK && code != ERR_CLOSED) {
-        err_wrap(err, "%s: row %llu, line %zu", reader->path,
-                 (unsigned long long)reader->rows + 1, row.line);
+        (void)err_wrap(err, "%s: row %llu, line %zu", reader->path,
+                       (unsigned long long)reader->rows + 1, row.line);
     }
     return code;
 }

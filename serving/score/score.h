@@ -65,11 +65,8 @@ size_t chunk_bytes(const struct chunk *chunk);
 
 /* Stores the model's response to rows [from, to), one JSON value. ERR_CORRUPT: it does
  * not have a prediction per row. */
-enum err_code chunk_set_response(struct chunk *chunk,
-                                 size_t from,
-                                 size_t to,
-                                 struct str response,
-                                 struct err *err) MUST_USE;
+enum err_code chunk_set_response(
+    struct chunk *chunk, size_t from, size_t to, struct str response, struct err *err);
 /* Stores the error of a request that held only this row. The request's own "row 1" is
  * removed from the message, since it is not the row's number in the input. */
 void chunk_reject(struct chunk *chunk, size_t row, enum err_code code, struct str why);
@@ -141,9 +138,8 @@ struct reader_config {
 
 struct reader;
 /* Reads the header, and decides each column's type from the first rows. */
-enum err_code reader_open(const struct reader_config *config,
-                          struct reader **out,
-                          struct err *err) MUST_USE;
+enum err_code
+reader_open(const struct reader_config *config, struct reader **out, struct err *err);
 /* NULL allowed. */
 void reader_close(struct reader *reader);
 
@@ -161,8 +157,7 @@ void reader_describe(const struct reader *reader, struct strbuf *out);
 /* Leaves a column out of requests. Call it before reader_next and reader_warnings. */
 void reader_set_label(struct reader *reader, size_t column);
 /* Declares mlmodel.id_column; call it as early. ERR_USAGE: the input cannot have it. */
-enum err_code
-reader_set_id(struct reader *reader, const char *name, struct err *err) MUST_USE;
+enum err_code reader_set_id(struct reader *reader, const char *name, struct err *err);
 /* The label of a row of the last chunk as a JSON value, null if it is missing. */
 struct str reader_label(const struct reader *reader, size_t row);
 
@@ -171,13 +166,11 @@ struct str reader_label(const struct reader *reader, size_t row);
 enum err_code reader_pass(struct reader *reader,
                           const struct place *place,
                           bool *same_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* Reads up to this many rows into a chunk that the caller owns; NULL at the end. Errors
  * name the row and line. */
-enum err_code reader_next(struct reader *reader,
-                          size_t rows,
-                          struct chunk **out,
-                          struct err *err) MUST_USE;
+enum err_code
+reader_next(struct reader *reader, size_t rows, struct chunk **out, struct err *err);
 
 /* Builds the request body, a JSON object, for rows [from, to) of the chunk, and returns
  * its content type. */
@@ -195,7 +188,7 @@ const char *reader_request(const struct reader *reader,
 enum err_code output_name_format(const char *path,
                                  const char *format,
                                  enum reader_output *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Whether the name ends in .gz. NULL allowed. */
 bool output_name_is_gzip(const char *path);
 
@@ -229,7 +222,7 @@ enum err_code writer_open(const struct writer_config *config,
                           struct reader *reader,
                           struct writer **out,
                           char **why_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* Rows that the output has. */
 uint64_t writer_rows(const struct writer *writer);
 /* Rows with an error among them. */
@@ -237,9 +230,9 @@ uint64_t writer_failed_rows(const struct writer *writer);
 /* ERR_USAGE: a row was rejected, and there is no error column; earlier chunks are
  * kept. */
 enum err_code
-writer_add(struct writer *writer, const struct chunk *chunk, struct err *err) MUST_USE;
+writer_add(struct writer *writer, const struct chunk *chunk, struct err *err);
 /* Completes the output, and renames it to its final name. */
-enum err_code writer_finish(struct writer *writer, struct err *err) MUST_USE;
+enum err_code writer_finish(struct writer *writer, struct err *err);
 /* Removes the unfinished output, including the rows of earlier runs. Only writer_close
  * may follow. */
 void writer_discard(struct writer *writer);
@@ -344,19 +337,17 @@ struct scorer;
 
 /* Opens the model and the files, and skips the rows that an earlier run has scored.
  * Blocking. */
-enum err_code scorer_open(const struct scorer_config *config,
-                          struct scorer **out,
-                          struct err *err) MUST_USE;
+enum err_code
+scorer_open(const struct scorer_config *config, struct scorer **out, struct err *err);
 /* Starts the workers, which needs a running coordinator. is_remote: its agents may be
  * on other machines. On success `finished` follows, from the loop. */
-enum err_code
-scorer_start(struct scorer *score, bool is_remote, struct err *err) MUST_USE;
+enum err_code scorer_start(struct scorer *score, bool is_remote, struct err *err);
 /* Stops early; `finished` reports ERR_CLOSED. */
 void scorer_interrupt(struct scorer *score);
 /* Stops the sweep of the workers. Call it once the loop has run out. Blocking. */
 void scorer_stop_workers(struct scorer *score);
 /* With `watch`, once the output is complete. Blocking. */
-enum err_code scorer_save_sample(struct scorer *score, struct err *err) MUST_USE;
+enum err_code scorer_save_sample(struct scorer *score, struct err *err);
 struct scorer_status scorer_status(const struct scorer *score);
 /* NULL allowed. */
 void scorer_destroy(struct scorer *score);

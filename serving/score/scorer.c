@@ -159,10 +159,9 @@ on_completed(void *ctx, uint64_t request, enum err_code code, struct str text)
     pipeline_completed(score->pipeline, request, code, text);
 }
 
-static void on_ready(void *ctx, uint32_t model, size_t workers)
+static void on_ready(void *ctx, uint32_t model, size_t)
 {
     struct scorer *score = ctx;
-    UNUSED(workers);
     score->ready = true;
     const char *runtime = dispatcher_runtime(score->dispatcher, model);
     if (runtime[0] != '\0') {
@@ -174,10 +173,9 @@ static void on_ready(void *ctx, uint32_t model, size_t workers)
 
 /* Workers restart automatically. Repeated failures before any is ready mean that the
  * model is broken. */
-static void on_error(void *ctx, uint32_t model, const char *why)
+static void on_error(void *ctx, uint32_t, const char *why)
 {
     struct scorer *score = ctx;
-    UNUSED(model);
     if (score->ending) {
         return;
     }
@@ -190,24 +188,18 @@ static void on_error(void *ctx, uint32_t model, const char *why)
     }
 }
 
-static void on_idle(void *ctx, uint32_t model)
-{
-    UNUSED(ctx);
-    UNUSED(model);
-}
+static void on_idle(void *, uint32_t) {}
 
-static void on_notice(void *ctx, uint32_t model, const char *text)
+static void on_notice(void *ctx, uint32_t, const char *text)
 {
     struct scorer *score = ctx;
-    UNUSED(model);
     score->config.cb.warning(score->config.ctx, text);
 }
 
 /* Where the wrong predictions begin is unknown, so on_ended discards all of them. */
-static void on_untrusted(void *ctx, uint32_t model, const char *why)
+static void on_untrusted(void *ctx, uint32_t, const char *why)
 {
     struct scorer *score = ctx;
-    UNUSED(model);
     if (!score->ending && !score->is_untrusted) {
         score->is_untrusted = true;
         pipeline_fail(score->pipeline, err_set(&score->err, ERR_CORRUPT, "%s", why),
@@ -226,15 +218,14 @@ static void on_model_finished(void *ctx)
 static void check_workers(uv_work_t *work)
 {
     struct scorer *score = container_of(work, struct scorer, check);
-    score->check_err = (struct err){ 0 };
+    score->check_err = (struct err){};
     IGNORE_ERR(workers_check(&score->workers, score->connected, &score->check_err),
                "on_checked looks");
 }
 
-static void on_checked(uv_work_t *work, int status)
+static void on_checked(uv_work_t *work, int)
 {
     struct scorer *score = container_of(work, struct scorer, check);
-    UNUSED(status);
     score->checking = false;
     if (score->ending) {
         return;
@@ -336,7 +327,7 @@ static enum err_code open_output(struct scorer *score, struct err *err)
 {
     const struct scorer_config *config = &score->config;
     struct blob_hash hash;
-    struct err cause = { 0 };
+    struct err cause = {};
     bool is_hashed =
         config->output != NULL && strcmp(config->output, "-") != 0
         && model_hash(score->folder.path, config->output, &hash, &cause) == ERR_OK;
@@ -350,8 +341,8 @@ static enum err_code open_output(struct scorer *score, struct err *err)
                                           .is_watched = config->watch != NULL,
                                           .errors = config->keep_going };
     if (cause.code != ERR_OK) {
-        err_wrap(&cause,
-                 "this run cannot be resumed, because hashing the model failed");
+        (void)err_wrap(&cause,
+                       "this run cannot be resumed, because hashing the model failed");
         config->cb.warning(config->ctx, cause.msg);
     }
     return writer_open(&output, score->reader, &score->writer, &score->restart_reason,
@@ -429,14 +420,14 @@ begin_workers(struct scorer *score, bool is_remote, struct err *err)
                                  .is_batch = true };
     score->warn_at = NO_WORKER_TICKS;
     struct work nothing = { .count = 0 };
-    workers_expect(score->dispatcher, MODEL, &score->folder.model, &nothing);
+    dispatcher_add(score->dispatcher, MODEL, &nothing);
     return workers_begin(&score->workers, err);
 }
 
 enum err_code scorer_start(struct scorer *score, bool is_remote, struct err *err)
 {
     int64_t time_limit_ms = score->config.time_limit_ms;
-    struct err cause = { 0 };
+    struct err cause = {};
     struct dispatcher_config config = {
         .loop = score->config.loop,
         .address = score->config.address,

@@ -50,7 +50,7 @@ enum err_code table_rows_columns(const struct table_reader *table,
                                  struct row_columns *out,
                                  struct err *err)
 {
-    CLEANUP(map_str_fini) struct map_str seen = { 0 };
+    CLEANUP(map_str_fini) struct map_str seen = {};
     for (size_t i = 0; i < table->columns.len; i++) {
         row_columns_add(out, str_from(table->columns.ptr[i].name));
     }

@@ -416,7 +416,7 @@ static enum err_code write_text(struct writer *writer,
     }
     enum err_code code = fsx_write_all(writer->fd, bytes.ptr, bytes.len, err);
     if (code != ERR_OK) {
-        err_wrap(err, "%s", writer->name);
+        (void)err_wrap(err, "%s", writer->name);
     }
     return code;
 }
@@ -428,7 +428,7 @@ writer_add(struct writer *writer, const struct chunk *chunk, struct err *err)
         return ERR_OK;
     }
     struct journal_mark next = writer->done;
-    struct err cause = { 0 };
+    struct err cause = {};
     strbuf_reset(&writer->text);
     enum err_code code = writer->begun ? ERR_OK : begin(writer, chunk, err);
     for (size_t row = 0; row < chunk_rows(chunk) && code == ERR_OK; row++) {

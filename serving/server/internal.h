@@ -51,7 +51,7 @@ struct service;
  * loopback, without a token or `is_public`. */
 enum err_code service_create(const struct model_server_config *config,
                              struct service **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* "HOST:PORT". Borrowed. */
 const char *service_address(const struct service *service);
 /* After service_drain, pass NULL for both before they are destroyed. */

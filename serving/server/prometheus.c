@@ -46,10 +46,9 @@ static void add_line(const char *name,
 
 static void add_used(const char *name,
                      const struct served_version *served,
-                     const struct model_stats *stats,
+                     const struct model_stats *,
                      struct strbuf *out)
 {
-    UNUSED(stats);
     add_line(name, "", served, "", served->state == SERVED_ACTIVE ? 1 : 0, out);
 }
 
@@ -278,7 +277,7 @@ void prometheus_add(const struct version_manager *manager,
         strbuf_addf(out, "# HELP " PREFIX "%s %s\n# TYPE " PREFIX "%s %s\n",
                     metrics[i].name, metrics[i].help, metrics[i].name, metrics[i].type);
         for (size_t at = 0; (served = version_manager_at(manager, at)) != NULL; at++) {
-            struct model_stats stats = { 0 };
+            struct model_stats stats = {};
             if (!is_duplicate(manager, at)
                 && dispatcher_stats(dispatcher, served->model, &stats)) {
                 metrics[i].add(metrics[i].name,

@@ -34,7 +34,7 @@ void run_report_take(struct run_report *report,
     *report = (struct run_report){ .state = state_text(served->state),
                                    .error = mem_strdup(served->error) };
     if (!dispatcher_stats(dispatcher, served->model, &report->stats)) {
-        report->stats = (struct model_stats){ 0 };
+        report->stats = (struct model_stats){};
     }
 }
 

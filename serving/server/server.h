@@ -131,12 +131,11 @@ struct model_server;
 /* Binds the address. Predictions wait until a version is ready. */
 enum err_code model_server_create(const struct model_server_config *config,
                                   struct model_server **out,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 /* Starts the workers, which needs a running coordinator. is_remote: its agents may be
  * on other machines. */
-enum err_code model_server_start(struct model_server *server,
-                                 bool is_remote,
-                                 struct err *err) MUST_USE;
+enum err_code
+model_server_start(struct model_server *server, bool is_remote, struct err *err);
 /* "HOST:PORT". Borrowed. */
 const char *model_server_address(const struct model_server *server);
 /* Completes the open requests, stops the workers and calls `closed`. A second call

@@ -164,7 +164,7 @@ static void warn_of_params(struct served_version *served, const struct work *wor
 /* Takes work. */
 static void submit(struct service *service, uint64_t id, struct work *work)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint64_t request = id << 1 | (work->bare ? 1 : 0);
     if (service->recorder != NULL) {
         const struct work copy = work_for_sample(work);
@@ -238,11 +238,10 @@ static void reading_run(uv_work_t *job)
                                  reading->body, &reading->work, &reading->err);
 }
 
-static void reading_done(uv_work_t *job, int status)
+static void reading_done(uv_work_t *job, int)
 {
     struct reading *reading = container_of(job, struct reading, job);
     struct service *service = reading->service;
-    UNUSED(status);
     service->reading--;
     reading->served->readers--;
     if (reading->code == ERR_OK) {
@@ -281,7 +280,7 @@ static void on_invocations(struct service *service, struct http_request *request
     const char *type = http_request_header(request, "Content-Type");
     struct str body = http_request_body(request);
     struct work work = { .head = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     if (body.len >= BODY_BYTES_LONG) {
         read_apart(service, served, request, type);
         return;

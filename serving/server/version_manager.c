@@ -172,7 +172,7 @@ static void warn_still_serving(const struct version_manager *manager,
 static void
 fail_first(struct version_manager *manager, enum err_code code, const char *text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (manager->used == NULL && !manager->closing) {
         IGNORE_ERR(err_set(&err, code, "%s", text), "passed on");
         manager->config.cb.failed(manager->config.ctx, &err);
@@ -371,8 +371,7 @@ static void opened(struct version_manager *manager, struct job *job)
         served->state = SERVED_OVER;
         work_fini(&job->example);
     } else {
-        workers_expect(manager->dispatcher, served->model, &served->folder.model,
-                       &job->example);
+        dispatcher_add(manager->dispatcher, served->model, &job->example);
         served->begin_due = true;
     }
 }
@@ -451,12 +450,11 @@ static void checked(struct version_manager *manager, const struct job *job)
 
 static void next(struct version_manager *manager);
 
-static void job_done(uv_work_t *work, int status)
+static void job_done(uv_work_t *work, int)
 {
     struct job *job = container_of(work, struct job, work);
     struct version_manager *manager = container_of(job, struct version_manager, job);
     enum job_kind kind = job->kind;
-    UNUSED(status);
     job->kind = JOB_NONE;
     switch (kind) {
     case JOB_POLL:

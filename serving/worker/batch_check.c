@@ -278,7 +278,7 @@ static void split_batch(struct batch_check *check,
 {
     struct strbuf *out = &check->predictions;
     struct str rest = strbuf_str(&check->rows);
-    AUTO_VEC str_list cells = { 0 };
+    AUTO_VEC str_list cells = {};
     vec_reset(&check->parts);
     for (size_t i = 0; i < check->counts.len; i++) {
         uint32_t count = check->counts.ptr[i];
@@ -319,7 +319,7 @@ static void add_prediction(const struct batch_check *check,
                            size_t rows,
                            struct strbuf *out)
 {
-    AUTO_VEC str_list cells = { 0 };
+    AUTO_VEC str_list cells = {};
     if (check->kind == BATCH_CHECK_ROWS && split_cells(response, rows, &cells)) {
         add_row(&cells, row, rows, out);
     } else {
@@ -437,8 +437,8 @@ static bool conclude(struct batch_check *check, enum batch_verdict verdict)
 {
     struct mono now = clock_mono();
     int64_t pause_ns = (now.ns - check->begun.ns) * PAUSE_FACTOR;
-    check->routine_at.ns = now.ns + (pause_ns > PAUSE_NS_MIN ? pause_ns : PAUSE_NS_MIN);
-    check->verdict = verdict > check->verdict ? verdict : check->verdict;
+    check->routine_at.ns = now.ns + (MAX_OF(pause_ns, PAUSE_NS_MIN));
+    check->verdict = MAX_OF(verdict, check->verdict);
     if (check->row_count > check->evidence->largest) {
         check->evidence->largest = check->row_count;
     }
@@ -522,7 +522,7 @@ static void
 add_noise(struct batch_check *check, struct str a, struct str b, uint32_t rows)
 {
     double distance = responses_distance(&check->evidence->ranges, a, b, rows);
-    check->noise = max_f64(check->noise, distance);
+    check->noise = MAX_OF(check->noise, distance);
 }
 
 static bool on_batch_again(struct batch_check *check,

@@ -190,7 +190,7 @@ static void check_surplus(struct command *command, struct str line)
     fail_on_line(command,
                  command->head == NULL ? "a line before it received a row"
                                        : "more lines than it received rows",
-                 line, is_same ? (struct str){ 0 } : oddest);
+                 line, is_same ? (struct str){} : oddest);
 }
 
 /* Text without a newline would become part of the next prediction. */
@@ -248,7 +248,7 @@ static bool has_loaded(struct command *command, int64_t waited_ms)
     enum effort effort = idle_probe_effort(&command->probe);
     /* One late poll must not decide. */
     command->quiet_ms = effort == EFFORT_WAITS
-                            ? command->quiet_ms + min_i64(step_ms, LOADING_POLL_MS_MAX)
+                            ? command->quiet_ms + MIN_OF(step_ms, LOADING_POLL_MS_MAX)
                             : 0;
     command->asleep_ms += effort != EFFORT_WORKS ? step_ms : 0;
     if (command->asleep_ms < LOADING_ASLEEP_MS && waited_ms < LOADING_MS) {
@@ -281,7 +281,7 @@ static void on_poll(uv_timer_t *timer)
     if (!(is_loading ? has_loaded : has_settled)(command, waited_ms)) {
         int64_t pause_ms = 1 + waited_ms / POLL_SHARE;
         start_timer(command, on_poll,
-                    is_loading ? min_i64(pause_ms, LOADING_POLL_MS_MAX) : pause_ms);
+                    is_loading ? MIN_OF(pause_ms, LOADING_POLL_MS_MAX) : pause_ms);
         return;
     }
     subprocess_poll(child_process(command->child));
@@ -331,7 +331,7 @@ static struct str add_ids(struct command *command, struct str rows)
 static void fail_on_glued(struct command *command)
 {
     fail_on_line(command, "other text before a row id (output without a newline?)",
-                 str_from(command->glued), (struct str){ 0 });
+                 str_from(command->glued), (struct str){});
 }
 
 /* A program that ignores the ids would otherwise be waited for until the timeout. */
@@ -348,7 +348,7 @@ static void on_no_ids(uv_timer_t *timer)
         fail_on_glued(command);
     } else if (is_done) {
         fail_on_line(command, "only lines without a row id",
-                     line_shapes_oddest(&command->shapes), (struct str){ 0 });
+                     line_shapes_oddest(&command->shapes), (struct str){});
     } else {
         start_timer(command, on_no_ids, SETTLING_MS);
     }
@@ -390,7 +390,7 @@ static bool take_id(struct command *command, struct str *line)
         if (command->glued != NULL) {
             fail_on_glued(command);
         } else {
-            fail_on_line(command, what, *line, (struct str){ 0 });
+            fail_on_line(command, what, *line, (struct str){});
         }
         return false;
     }
@@ -436,7 +436,7 @@ static void on_line(void *ctx, struct str line)
         check_surplus(command, line);
     } else if (model->outputs != NULL && !output_fits(model->outputs, line)) {
         fail_on_line(command, "a line that contradicts the signature's outputs", line,
-                     (struct str){ 0 });
+                     (struct str){});
     } else if (!str_is_utf8(line)) {
         kill_child(command, "its output is neither JSON nor UTF-8 text");
     } else {
@@ -547,7 +547,7 @@ static void on_ended(void *ctx, const char *why)
 {
     struct command *command = ctx;
     const struct program_config *config = &command->program.config;
-    struct err err = { 0 };
+    struct err err = {};
     if (command->state != STATE_PREDICTING) {
         check_partial_line(command);
     }

@@ -78,7 +78,7 @@ static enum err_code connect_tcp(struct connection *connection, struct err *err)
 static void on_no_response(uv_timer_t *timer)
 {
     struct connection *connection = timer->data;
-    struct err err = { 0 };
+    struct err err = {};
     if (connection->transport != NULL) {
         transport_close(connection->transport, NULL, NULL);
         connection->transport = NULL;
@@ -100,10 +100,9 @@ static void on_peer_up(void *ctx, uint64_t peer)
     connection->config.up(connection->config.ctx);
 }
 
-static void on_peer_down(void *ctx, uint64_t peer)
+static void on_peer_down(void *ctx, uint64_t)
 {
     struct connection *connection = ctx;
-    UNUSED(peer);
     connection->peer = 0;
     if (connection->is_unix) { /* the dispatcher may still be running */
         uv_timer_start(&connection->timer, on_no_response, 0, PLACE_MS);
@@ -111,20 +110,17 @@ static void on_peer_down(void *ctx, uint64_t peer)
     connection->config.down(connection->config.ctx);
 }
 
-static void
-on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user)
+static void on_recv(void *ctx, uint64_t, const uint8_t *data, size_t len, const char *)
 {
     struct connection *connection = ctx;
-    UNUSED(peer);
-    UNUSED(user);
     connection->config.recv(connection->config.ctx, data, len);
 }
 
 static void on_error(void *ctx, enum err_code code, const char *text)
 {
     struct connection *connection = ctx;
-    struct err err = { 0 };
-    err_set(&err, code, "%s", text);
+    struct err err = {};
+    (void)err_set(&err, code, "%s", text);
     if (code == ERR_DENIED && !connection->is_unix) {
         admission_request(&connection->token);
         connection->is_rejected = true;

@@ -33,9 +33,8 @@ struct child_config {
 };
 
 /* argv and directory are borrowed for the call. */
-enum err_code child_start(const struct child_config *config,
-                          struct child **out,
-                          struct err *err) MUST_USE;
+enum err_code
+child_start(const struct child_config *config, struct child **out, struct err *err);
 /* Sends the parts, one after the other. */
 void child_write(struct child *child, const struct str *parts, size_t len);
 /* Output that no newline has followed yet; borrowed. */
@@ -66,11 +65,10 @@ struct connection_config {
 /* ERR_INVALID: the token names no address. */
 enum err_code connection_open(const struct connection_config *config,
                               struct connection **out,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 
 /* Takes data. ERR_NOTFOUND: not connected; else as transport_send. */
-enum err_code
-connection_send(struct connection *connection, uint8_t *data, size_t len) MUST_USE;
+enum err_code connection_send(struct connection *connection, uint8_t *data, size_t len);
 
 /* Stops all callbacks. Pending frames are still sent while the loop runs. */
 void connection_close(struct connection *connection);
@@ -184,14 +182,14 @@ bool library_is_here(const struct mlmodel *model);
 
 enum err_code command_start(const struct program_config *config,
                             struct program **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 enum err_code python_start(const struct program_config *config,
                            struct program **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* ERR_UNSUPPORTED: Python must run the model. err must not be NULL. */
 enum err_code library_start(const struct program_config *config,
                             struct program **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- responses.c: collects the responses to a batch, in order. */
 

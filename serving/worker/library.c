@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 #include "base/plain_text.h"
 #include "base/sys/fsx.h"
 #include "serving/model/booster.h"
@@ -39,16 +40,16 @@ static void *open_library(const struct wanted *wanted, const char *path)
 {
     void *library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
     if (library != NULL && !wanted->ops->reads(library, wanted->version)) {
-        err_set(wanted->why, ERR_UNSUPPORTED, "%s is older than the model",
-                wanted->ops->name);
+        (void)err_set(wanted->why, ERR_UNSUPPORTED, "%s is older than the model",
+                      wanted->ops->name);
         return NULL;
     }
     /* A conda library may need a newer libstdc++ than this process has loaded. */
     if (library == NULL && path[0] == '/' && fsx_exists(path)) {
         /* NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps the message per thread */
         const char *cause = dlerror();
-        err_set(wanted->why, ERR_UNSUPPORTED, "%s cannot be loaded: %s",
-                wanted->ops->name, text_or(cause, "unknown cause"));
+        (void)err_set(wanted->why, ERR_UNSUPPORTED, "%s cannot be loaded: %s",
+                      wanted->ops->name, text_or(cause, "unknown cause"));
     }
     return library;
 }
@@ -74,7 +75,7 @@ static void *open_of_pip(const struct wanted *wanted, const char *environment)
     AUTO_FREE char *pattern =
         mem_printf("%s/lib/python3*/site-packages/%s/%s", environment,
                    wanted->ops->place, wanted->ops->names[0]);
-    glob_t found = { 0 };
+    glob_t found = {};
     void *library = NULL;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): nobody changes users and places */
     if (glob(pattern, 0, NULL, &found) == 0) {
@@ -88,7 +89,7 @@ static void *
 find_library(const struct library_ops *ops, int64_t version, struct err *why)
 {
     struct wanted wanted = { ops, version, why };
-    err_set(why, ERR_UNSUPPORTED, "%s is not installed", ops->name);
+    (void)err_set(why, ERR_UNSUPPORTED, "%s is not installed", ops->name);
     AUTO_FREE char *environment = find_environment();
     void *library = NULL;
     if (environment != NULL) {
@@ -195,7 +196,7 @@ static void forget_head(struct library *library)
     json_decref(library->form);
     library->head = NULL;
     library->form = NULL;
-    library->head_err = (struct err){ 0 };
+    library->head_err = (struct err){};
 }
 
 static void read_head(struct library *library, const char *head)
@@ -270,7 +271,7 @@ static void on_work(uv_work_t *work)
     struct library *library = container_of(work, struct library, work);
     AUTO_FREE double *cells = NULL;
     struct input_matrix table = { .params = json_object_get(library->form, "params") };
-    struct scores scores = { 0 };
+    struct scores scores = {};
     struct err err = library->head_err;
     for (size_t i = 0; i < library->counts.len; i++) {
         table.rows += library->counts.ptr[i];
@@ -293,11 +294,10 @@ static void on_work(uv_work_t *work)
     mem_free(scores.values);
 }
 
-static void on_worked(uv_work_t *work, int status)
+static void on_worked(uv_work_t *work, int)
 {
     struct library *library = container_of(work, struct library, work);
     const struct program_config *config = &library->program.config;
-    UNUSED(status);
     library->is_busy = false;
     mem_free(library->rows);
     library->rows = NULL;
@@ -408,7 +408,7 @@ static enum err_code load_model(struct library *library, struct err *err)
     }
     int64_t logged = logged_version(model);
     int64_t needed = library->booster.version;
-    void *found = find_library(ops, logged > needed ? logged : needed, err);
+    void *found = find_library(ops, MAX_OF(logged, needed), err);
     if (found == NULL) {
         return ERR_UNSUPPORTED;
     }

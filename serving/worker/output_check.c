@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/json_view.h"
+#include "base/minmax.h"
 
 /* ---- the signature ---- */
 
@@ -166,7 +167,7 @@ static enum line_shape shape_of(struct str line, bool is_json)
 void line_shapes_add(struct line_shapes *shapes, struct str line, bool is_json)
 {
     enum line_shape shape = shape_of(line, is_json);
-    size_t len = line.len < LINE_QUOTE_BYTES ? line.len : LINE_QUOTE_BYTES;
+    size_t len = MIN_OF(line.len, LINE_QUOTE_BYTES);
     shapes->of[shape].count++;
     shapes->of[shape].len = len;
     memcpy(shapes->of[shape].latest, line.ptr, len);

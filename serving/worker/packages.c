@@ -156,9 +156,8 @@ static void on_probe_output(void *ctx, struct str bytes)
     strbuf_add_str(ctx, bytes);
 }
 
-static void on_probe_end(void *ctx, const struct subprocess_result *result)
+static void on_probe_end(void *, const struct subprocess_result *result)
 {
-    UNUSED(ctx);
     UNUSED(result); /* a probe that failed has printed fewer lines */
 }
 

@@ -95,7 +95,7 @@ enum err_code program_start(const struct program_config *config,
         }
         return code;
     }
-    struct err why = { 0 };
+    struct err why = {};
     enum err_code code = library_start(config, out, &why);
     if (code == ERR_UNSUPPORTED) {
         return start_python(config, why.msg, out, err);

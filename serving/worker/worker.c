@@ -78,7 +78,7 @@ static void say(struct worker *worker, const struct link_frame *frame)
 {
     uint8_t *data = NULL;
     size_t len = 0;
-    struct err err = { 0 };
+    struct err err = {};
     if (!worker->is_connected) {
         return;
     }
@@ -236,7 +236,7 @@ static void on_ended(void *ctx, const char *why);
 
 static void start_program(struct worker *worker)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct program_config config = { .loop = &worker->loop,
                                      .model = &worker->model,
                                      .kind = program_kind(&worker->model),
@@ -325,9 +325,8 @@ static void finish(struct worker *worker)
     uv_close((uv_handle_t *)&worker->term, NULL);
 }
 
-static void on_term(uv_signal_t *signal, int number)
+static void on_term(uv_signal_t *signal, int)
 {
-    UNUSED(number);
     finish(signal->data);
 }
 
@@ -368,7 +367,7 @@ static void on_recv(void *ctx, const uint8_t *data, size_t len)
     struct worker *worker = ctx;
     struct link_frame frame;
     struct link_read *hold = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (link_read(data, len, &frame, &hold, &err) != ERR_OK) {
         log_error("worker.frame", "reason=\"%s\"", err.msg);
         return;

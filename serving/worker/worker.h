@@ -94,7 +94,7 @@ enum err_code library_functions(void *library,
                                 const char *const *names,
                                 size_t len,
                                 void *functions,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 
 /* ---- packages.c: the Python packages that a model has recorded. Blocking. */
 
@@ -162,7 +162,7 @@ enum model_kind program_kind(const struct mlmodel *model);
 /* Starts to load it. */
 enum err_code program_start(const struct program_config *config,
                             struct program **out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* What runs the model and why, as "NAME: reason". NAME is command, python, libxgboost
  * or lib_lightgbm. Valid until `ended` returns. */
 const char *program_runtime(const struct program *program);
@@ -196,6 +196,6 @@ struct worker_config {
 
 /* Blocks. ERR_OK: it received BYE, or the dispatcher is gone. Otherwise it could not
  * start: an invalid token, no model in the directory, or an unreachable dispatcher. */
-enum err_code worker_run(const struct worker_config *config, struct err *err) MUST_USE;
+enum err_code worker_run(const struct worker_config *config, struct err *err);
 
 #endif

@@ -236,7 +236,7 @@ static enum err_code xgboost_predict(void *model,
     const struct xgboost *self = model;
     const struct booster *file = self->file;
     bool is_margin = json_flag(table->params, "output_margin");
-    struct result result = { 0 };
+    struct result result = {};
     int range[2] = { 0, 0 };
     enum err_code code = read_range(file, table->params, range, err);
     AUTO_FREE char *config = mem_printf(PREDICT_TEXT, is_margin, range[0], range[1]);

@@ -102,7 +102,7 @@ static void remove_holder(struct cleanup *cleanup, uint64_t epoch, uint64_t toke
 {
     AUTO_FREE char *dir = holder_dir(cleanup->journal, epoch, token);
     AUTO_FREE char *trash = fsx_path_join(dir, "trash");
-    struct err why = { 0 };
+    struct err why = {};
     network_fs_refresh(trash);
     if (fsx_remove_tree(trash, &why) != ERR_OK && fsx_exists(trash)) {
         cleanup->failure = why;
@@ -111,11 +111,10 @@ static void remove_holder(struct cleanup *cleanup, uint64_t epoch, uint64_t toke
     IGNORE_ERR(fsx_remove_tree(dir, NULL), "the next holder tries again");
 }
 
-static void remove_if_earlier(void *ctx, const char *dir, const char *name)
+static void remove_if_earlier(void *ctx, const char *, const char *name)
 {
     struct cleanup *cleanup = ctx;
     uint64_t n[2];
-    UNUSED(dir);
     if (directory_name_numbers(name, "holder", n, 2) && n[0] <= cleanup->last_epoch) {
         remove_holder(cleanup, n[0], n[1]);
     }

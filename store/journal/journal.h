@@ -10,10 +10,8 @@
 
 /* Calls fn for each entry except those whose name starts with a dot. */
 typedef void (*directory_entry_fn)(void *ctx, const char *dir, const char *name);
-enum err_code directory_each(const char *path,
-                             directory_entry_fn fn,
-                             void *ctx,
-                             struct err *err) MUST_USE;
+enum err_code
+directory_each(const char *path, directory_entry_fn fn, void *ctx, struct err *err);
 
 /* Reads a name such as "holder-3-17" or "holder-3-17.tmp": the prefix, then exactly
  * `count` numbers, each after a dash. False if the name has another form. */
@@ -73,17 +71,15 @@ struct lease_state {
 };
 
 /* Creates the released lease of an empty journal, in a directory not yet published. */
-enum err_code lease_create(const char *journal, struct err *err) MUST_USE;
-enum err_code
-lease_read(const char *journal, struct lease_state *out, struct err *err) MUST_USE;
+enum err_code lease_create(const char *journal, struct err *err);
+enum err_code lease_read(const char *journal, struct lease_state *out, struct err *err);
 /* Held and renewed recently, as far as this machine's clock tells. */
 bool lease_is_current(const struct lease_state *state);
 
 /* Watches a held lease. ERR_OK: it expired without a renewal. ERR_AGAIN: it changed,
  * and *state is its new state. */
-enum err_code lease_await_expiry(const char *journal,
-                                 struct lease_state *state,
-                                 struct err *err) MUST_USE;
+enum err_code
+lease_await_expiry(const char *journal, struct lease_state *state, struct err *err);
 
 struct lease;
 
@@ -94,16 +90,15 @@ enum err_code lease_take(const char *journal,
                          uint64_t token,
                          uint64_t duration_ms,
                          struct lease **out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* Makes `end` the end of the journal, durably; the bytes before it must be synced.
  * ERR_FULL: nothing changed, try again. Any other error is permanent. */
-enum err_code lease_commit(struct lease *lease,
-                           struct journal_position end,
-                           struct err *err) MUST_USE;
+enum err_code
+lease_commit(struct lease *lease, struct journal_position end, struct err *err);
 
 /* The permanent error, if a commit or a renewal met one. No I/O; any thread. */
-enum err_code lease_check(struct lease *lease, struct err *err) MUST_USE;
+enum err_code lease_check(struct lease *lease, struct err *err);
 
 /* Lets the next process take over without waiting, and frees it. NULL is allowed. */
 void lease_release(struct lease *lease);
@@ -144,13 +139,12 @@ void holder_fini(struct holder *holder);
 /* Owned. */
 char *holder_dir(const char *journal, uint64_t epoch, uint64_t token) MUST_USE;
 /* Describes this process in `dir`, before it tries to take the lease. */
-enum err_code
-holder_write(const char *dir, const char *work_dir, struct err *err) MUST_USE;
+enum err_code holder_write(const char *dir, const char *work_dir, struct err *err);
 /* After a takeover from `previous`: removes the directories of all earlier holders,
  * which keeps them from deleting files. */
 enum err_code holder_remove_earlier(const char *journal,
                                     const struct lease_state *previous,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* ---- local_copy.c: where this machine keeps databases of shared homes.
  *
@@ -166,11 +160,11 @@ struct work_dir {
     int lock_fd;
 };
 
-enum err_code work_dir_create(struct work_dir *out, struct err *err) MUST_USE;
+enum err_code work_dir_create(struct work_dir *out, struct err *err);
 /* Unlocks and removes it. A zeroed one is allowed. */
 void work_dir_destroy(struct work_dir *dir);
 /* Keeps cleaners of temporary files away. An error if one has removed the database. */
-enum err_code work_dir_touch(const struct work_dir *dir, struct err *err) MUST_USE;
+enum err_code work_dir_touch(const struct work_dir *dir, struct err *err);
 /* Removes the directories that killed processes left beside this one. */
 void work_dir_remove_abandoned(const struct work_dir *dir);
 
@@ -179,7 +173,7 @@ void work_dir_remove_abandoned(const struct work_dir *dir);
 enum err_code replica_get(const char *journal,
                           const struct lease_state *state,
                           char **path_out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* ---- page_file.c: the format of journal segments and snapshots: changes to the pages
  * of a SQLite database. Numbers are big-endian.
@@ -204,25 +198,23 @@ struct page_writer;
 enum err_code page_writer_create(const char *path,
                                  struct journal_position previous,
                                  struct page_writer **out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Adds the new content of a page; numbers start at 1. db_pages is the size that the
  * database has after the transaction. */
 enum err_code page_writer_add(struct page_writer *writer,
                               uint32_t number,
                               const uint8_t page[DB_PAGE_BYTES],
                               uint32_t db_pages,
-                              struct err *err) MUST_USE;
+                              struct err *err);
 /* Writes and syncs all added pages; *bytes_out is the file's length. */
-enum err_code page_writer_sync(struct page_writer *writer,
-                               uint64_t *bytes_out,
-                               struct err *err) MUST_USE;
+enum err_code
+page_writer_sync(struct page_writer *writer, uint64_t *bytes_out, struct err *err);
 /* NULL is allowed. */
 void page_writer_close(struct page_writer *writer);
 
 /* Reads the header. ERR_NOTFOUND, ERR_CORRUPT. */
-enum err_code page_file_previous(const char *path,
-                                 struct journal_position *out,
-                                 struct err *err) MUST_USE;
+enum err_code
+page_file_previous(const char *path, struct journal_position *out, struct err *err);
 
 /* For `bytes` of a snapshot. */
 #define PAGE_FILE_WHOLE UINT64_MAX
@@ -230,10 +222,10 @@ enum err_code page_file_previous(const char *path,
 /* Applies the first `bytes` of the file to the database file db_fd. ERR_CORRUPT if the
  * file is shorter or a checksum differs. */
 enum err_code
-page_file_apply(const char *path, uint64_t bytes, int db_fd, struct err *err) MUST_USE;
+page_file_apply(const char *path, uint64_t bytes, int db_fd, struct err *err);
 
 /* Writes all pages of the database file db_fd as a new, synced file. */
-enum err_code page_file_snapshot(int db_fd, const char *path, struct err *err) MUST_USE;
+enum err_code page_file_snapshot(int db_fd, const char *path, struct err *err);
 
 /* ---- segments.c: the files that hold the database of a shared home.
  *
@@ -264,7 +256,7 @@ enum err_code segments_restore(const char *journal,
                                bool follow,
                                const char *db_path,
                                struct segments_size *size_out,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* Publishes the snapshot for segment `id`, which must be committed, and deletes the
  * files that it replaces. It is built from the journal, so it does not hold up the
@@ -272,7 +264,7 @@ enum err_code segments_restore(const char *journal,
 enum err_code segments_compact(const char *journal,
                                struct segment_id id,
                                const char *scratch_path,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* ---- shared_store.c: what the writer of a shared home has in place of a lock and a
  * database file: the lease, a local working copy, and a VFS that journals its commits.
@@ -294,13 +286,12 @@ struct shared_store {
 
 /* The duration of leases in that home. */
 enum err_code
-shared_store_lease_ms(const char *home, uint64_t *ms_out, struct err *err) MUST_USE;
+shared_store_lease_ms(const char *home, uint64_t *ms_out, struct err *err);
 
 /* Takes the lease and restores the working copy. If the holder has stopped renewing the
  * lease, waits for it to expire. ERR_LOCKED: the holder is alive. */
-enum err_code shared_store_open(const char *home,
-                                struct shared_store **out,
-                                struct err *err) MUST_USE;
+enum err_code
+shared_store_open(const char *home, struct shared_store **out, struct err *err);
 /* After the connection to the working copy is closed. NULL is allowed. */
 void shared_store_close(struct shared_store *shared);
 
@@ -329,7 +320,7 @@ const char *wal_capture_vfs(const struct wal_capture *capture);
 enum err_code wal_capture_conclude(struct wal_capture *capture,
                                    enum err_code code,
                                    int wal_frames,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 /* ---- writer.c: appends transactions to the journal under a lease, and has the journal
  * compacted in the background when it has grown. One thread uses a writer. */
@@ -355,10 +346,9 @@ enum err_code journal_writer_add(struct journal_writer *writer,
                                  uint32_t number,
                                  const uint8_t page[DB_PAGE_BYTES],
                                  uint32_t db_pages,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Without pages it only confirms that the lease is still ours. */
-enum err_code journal_writer_commit(struct journal_writer *writer,
-                                    struct err *err) MUST_USE;
+enum err_code journal_writer_commit(struct journal_writer *writer, struct err *err);
 /* Drops the pages that were added since the last commit. */
 void journal_writer_abort(struct journal_writer *writer);
 
@@ -367,7 +357,7 @@ void journal_writer_request_compaction(struct journal_writer *writer);
 void journal_writer_await_compaction(struct journal_writer *writer);
 /* The error of the last compaction, once. The journal is complete without it. */
 enum err_code journal_writer_compaction_error(struct journal_writer *writer,
-                                              struct err *err) MUST_USE;
+                                              struct err *err);
 
 /* ---- free_pages.c: the unused pages of a database file, whose content SQLite never
  * reads. */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
@@ -72,11 +73,10 @@ struct listing {
     bool foreign; /* an entry in a format that this program does not know */
 };
 
-static void list_entry(void *ctx, const char *dir, const char *name)
+static void list_entry(void *ctx, const char *, const char *name)
 {
     struct listing *listing = ctx;
     uint64_t n[FIELDS];
-    UNUSED(dir);
     if (!directory_name_numbers(name, PREFIX, n, FIELDS)) {
         listing->foreign = true;
         return;
@@ -125,9 +125,8 @@ lease_await_expiry(const char *journal, struct lease_state *state, struct err *e
 {
     int64_t least_ms = RENEWALS_WATCHED * renewal_ms(state);
     int64_t wait_ms = remaining_ms(state);
-    wait_ms =
-        wait_ms > (int64_t)state->duration_ms ? (int64_t)state->duration_ms : wait_ms;
-    wait_ms = wait_ms < least_ms ? least_ms : wait_ms;
+    wait_ms = MIN_OF((int64_t)state->duration_ms, wait_ms);
+    wait_ms = MAX_OF(least_ms, wait_ms);
     struct mono start = clock_mono();
     while (mono_diff_ms(clock_mono(), start) < wait_ms) {
         struct lease_state now = *state;
@@ -190,7 +189,7 @@ static enum err_code fail(struct lease *lease, const struct err *why, struct err
 static enum err_code
 advance(struct lease *lease, struct lease_state next, struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     if (atomic_load(&lease->failed)) {
         return lease_check(lease, err);
     }
@@ -206,17 +205,16 @@ advance(struct lease *lease, struct lease_state next, struct err *err)
         return err_set(err, code, "%s", why.msg);
     }
     if (code == ERR_AGAIN) {
-        err_set(
+        (void)err_set(
             &why, ERR_LOCKED,
             "another process took over this home while this one was not responding");
     }
     return fail(lease, &why, err);
 }
 
-static void touch_entry(void *ctx, const char *dir, const char *name)
+static void touch_entry(void *, const char *dir, const char *name)
 {
     AUTO_FREE char *path = fsx_path_join(dir, name);
-    UNUSED(ctx);
     network_fs_refresh(path);
 }
 
@@ -312,7 +310,7 @@ enum err_code lease_take(const char *journal,
 enum err_code
 lease_commit(struct lease *lease, struct journal_position end, struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     pthread_mutex_lock(&lease->mutex);
     struct lease_state next = lease->state;
     next.end = end;

@@ -113,13 +113,12 @@ enum err_code work_dir_touch(const struct work_dir *dir, struct err *err)
     return ERR_OK;
 }
 
-static void remove_if_abandoned(void *ctx, const char *root, const char *name)
+static void remove_if_abandoned(void *, const char *root, const char *name)
 {
     struct stat status;
     uint64_t token = 0;
     AUTO_FREE char *path = fsx_path_join(root, name);
     AUTO_FREE char *lock = fsx_path_join(path, "lock");
-    UNUSED(ctx);
     if (directory_name_numbers(name, "work", &token, 1) && lstat(path, &status) == 0
         && clock_wall().ms / MS_PER_S - status.st_mtime > ABANDONED_AFTER_S
         && !fsx_is_locked(lock)) {

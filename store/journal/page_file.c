@@ -53,7 +53,7 @@ static uint32_t block_checksum(const uint8_t *block, size_t payload_len)
 static enum err_code
 append(struct page_writer *writer, const uint8_t *bytes, size_t n, struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     if (fsx_write_all(writer->fd, bytes, n, &why) != ERR_OK) {
         return err_set(err, why.code, "'%s': %s", writer->path, why.msg);
     }

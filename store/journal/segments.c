@@ -90,7 +90,7 @@ static enum err_code restore_once(const char *journal,
                                   struct segments_size *size_out,
                                   struct err *err)
 {
-    struct chain chain = { .ends = { 0 } };
+    struct chain chain = { .ends = {} };
     AUTO_FD int fd = open(db_path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0) {
         return err_set_errno(err, errno, "cannot create '%s'", db_path);
@@ -116,7 +116,7 @@ enum err_code segments_restore(const char *journal,
                                struct segments_size *size_out,
                                struct err *err)
 {
-    struct err why = { 0 };
+    struct err why = {};
     for (unsigned tries = 1;; tries++) {
         enum err_code code = restore_once(journal, end, db_path, size_out, &why);
         if (code == ERR_OK) {

@@ -82,10 +82,9 @@ journal_frames(struct wal_capture *capture, sqlite3_file *file, struct err *err)
 }
 
 /* The local files need no sync: after a crash they are restored from the journal. */
-static int sync_wal(sqlite3_file *file, int flags)
+static int sync_wal(sqlite3_file *file, int)
 {
     struct wal_capture *capture = capture_of(file);
-    UNUSED(flags);
     if (capture->complete == capture->journaled) {
         return SQLITE_OK;
     }

@@ -53,7 +53,7 @@ struct journal_writer *journal_writer_create(const struct journal_writer_config 
 static void *compact(void *arg)
 {
     struct compaction *compaction = arg;
-    struct err why = { 0 };
+    struct err why = {};
     if (segments_compact(compaction->journal, compaction->id, compaction->scratch_path,
                          &why)
         != ERR_OK) {

@@ -61,11 +61,12 @@ static const struct {
     { "finished trials with an attempt that has not ended: run",
       "SELECT r.id FROM runs r JOIN attempts a ON a.run = r.id"
       " WHERE r.kind = 2 AND r.state >= 2 AND a.end IS NULL" },
+    /* An assignment (6) promotes a trial that had ended at a rung. */
     { "trials whose state is not what their last event says: run",
       "SELECT r.id FROM (SELECT run, max(id) AS last FROM events"
-      " WHERE kind IN (11, 12) AND flags & 32 = 0 GROUP BY run) x"
+      " WHERE kind IN (6, 11, 12) AND flags & 32 = 0 GROUP BY run) x"
       " JOIN events e ON e.id = x.last JOIN runs r ON r.id = x.run"
-      " WHERE e.state >= 2 AND e.state <> r.state" },
+      " WHERE e.kind <> 6 AND e.state >= 2 AND e.state <> r.state" },
     { "trials that finished without the event: run",
       "SELECT id FROM runs WHERE kind = 2 AND state >= 2 AND id NOT IN"
       " (SELECT run FROM events WHERE kind IN (11, 12))" },

@@ -29,7 +29,7 @@ static void forget(struct cache *cache)
     columns_fini(&cache->columns);
     cache->columns = (struct columns){ .rows = 0 };
     cache->sweep_run = 0;
-    cache->last = (struct mark){ 0 };
+    cache->last = (struct mark){};
 }
 
 static void forget_ranking(struct cache *cache)

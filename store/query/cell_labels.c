@@ -67,7 +67,7 @@ static bool some_trial_lacks(struct db *db, uint64_t cell, const char *param)
 void cell_labels_apply(struct db *db, uint64_t cell, struct filter *filter)
 {
     AUTO_JSON json_t *labels = read_labels(db, cell);
-    CLEANUP(filter_fini) struct filter replaced = { 0 };
+    CLEANUP(filter_fini) struct filter replaced = {};
     for (size_t i = 0; i < filter->clauses.len; i++) {
         struct filter_clause *clause = &filter->clauses.ptr[i];
         const char *label = clause->key.entity == FILTER_PARAM

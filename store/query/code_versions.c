@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "core/spec/project_path.h"
 
 #define VERSIONS_SHOWN  4
@@ -295,7 +296,7 @@ static json_t *describe(struct comparison *self, bool with_names)
                 self->groups.len);
     for (size_t i = 0; i < self->groups.len; i++) {
         const struct group *group = &self->groups.ptr[i];
-        time = group->start_ms > time ? group->start_ms : time;
+        time = MAX_OF(group->start_ms, time);
         if (i < VERSIONS_SHOWN) {
             strbuf_adds(&text, i == 0 ? ": " : "; ");
             print_group(self->db, group, with_names, &text);

@@ -38,7 +38,7 @@ struct mapping {
     int32_t *to;         /* parameter there → parameter of the newest, or -1; owned */
 };
 
-struct space *columns_space_of(const char *text, int64_t rules)
+struct space *columns_space_of(const char *text)
 {
     AUTO_YAML struct yaml_node *root = NULL;
     size_t len = text != NULL ? strlen(text) : 0;
@@ -48,8 +48,7 @@ struct space *columns_space_of(const char *text, int64_t rules)
     struct spec_faults faults = { .len = 0 };
     const struct spec_reader r = { .source = "",
                                    .text = str_from_n(text, len),
-                                   .faults = &faults,
-                                   .rules = (uint32_t)rules };
+                                   .faults = &faults };
     struct spec_item item = spec_item(&r, root, NULL);
     if (item.node->kind != YAML_MAP) {
         return NULL;
@@ -101,7 +100,7 @@ static void read_revisions(struct store_reader *reader,
 {
     struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_REVISIONS, sweep_run);
     while (stmt_next(row)) {
-        struct space *space = columns_space_of(col_text(row, 3), col_i64(row, 5));
+        struct space *space = columns_space_of(col_text(row, 3));
         vec_push(revisions, ((struct mapping){ .space = space }));
     }
     if (revisions->len > 0) {
@@ -446,7 +445,7 @@ struct columns columns_read_some(struct store_reader *reader,
                                  void *ctx)
 {
     struct columns out = { .rows = 0 };
-    mappings revisions = { 0 };
+    mappings revisions = {};
     read_revisions(reader, sweep_run, &revisions, &out);
     if (wanted == NULL || !read_few(reader, sweep_run, wanted, ctx, &out)) {
         read_runs(reader, sweep_run, &out);

@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "store/query/query.h"
 
 #define BUCKETS_MIN 3
@@ -18,8 +19,8 @@ static struct curve_bucket bucket_of(const double *values, size_t first, size_t 
         if (isfinite(values[i])) {
             count++;
             bucket.mean += values[i] / count - bucket.mean / count;
-            bucket.min = bucket.min < values[i] ? bucket.min : values[i];
-            bucket.max = bucket.max > values[i] ? bucket.max : values[i];
+            bucket.min = MIN_OF(bucket.min, values[i]);
+            bucket.max = MAX_OF(bucket.max, values[i]);
         }
     }
     bucket.mean = count > 0 ? bucket.mean : (double)NAN;
@@ -28,8 +29,8 @@ static struct curve_bucket bucket_of(const double *values, size_t first, size_t 
 
 curve_buckets curve_thin(const double *values, size_t len, size_t most)
 {
-    curve_buckets buckets = { 0 };
-    size_t count = most > BUCKETS_MIN ? most : BUCKETS_MIN;
+    curve_buckets buckets = {};
+    size_t count = MAX_OF(most, BUCKETS_MIN);
     for (size_t i = 0, first = 0; first < len; i++) {
         bool is_single = len <= count || i == 0 || i == count - 1;
         size_t end = is_single ? first + 1 : 1 + i * (len - 2) / (count - 2);

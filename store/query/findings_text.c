@@ -20,11 +20,10 @@ static double number_at(const json_t *object, const char *key)
     return number;
 }
 
-static void print_bound(const json_t *findings, const json_t *bound, struct strbuf *out)
+static void print_bound(const json_t *, const json_t *bound, struct strbuf *out)
 {
     const char *name = json_text(bound, "parameter");
     const char *side = json_text(bound, "side");
-    UNUSED(findings);
     if (json_flag(bound, "natural")) {
         return; /* a wider range is impossible */
     }
@@ -57,12 +56,11 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
                          : ": a wider range may give better results");
 }
 
-static void print_scale(const json_t *findings, const json_t *scale, struct strbuf *out)
+static void print_scale(const json_t *, const json_t *scale, struct strbuf *out)
 {
     const char *name = json_text(scale, "parameter");
     bool is_above = strcmp(json_text(scale, "side"), "lower") == 0;
     bool is_from_zero = number_at(scale, "pole") == 0;
-    UNUSED(findings);
     strbuf_addf(out, "%s%s%s acts on a log scale, but its range is linear",
                 is_above       ? ""
                 : is_from_zero ? "-"
@@ -74,10 +72,8 @@ static void print_scale(const json_t *findings, const json_t *scale, struct strb
     }
 }
 
-static void
-print_divergence(const json_t *findings, const json_t *region, struct strbuf *out)
+static void print_divergence(const json_t *, const json_t *region, struct strbuf *out)
 {
-    UNUSED(findings);
     strbuf_addf(out,
                 "%.0f of %.0f trials with %s %s %.3g diverged or learnt little: they "
                 "gave %.3g or worse",
@@ -139,10 +135,8 @@ static void print_runs(const json_t *findings, const json_t *runs, struct strbuf
                 number_at(findings, "trial"));
 }
 
-static void
-print_infinite(const json_t *findings, const json_t *infinite, struct strbuf *out)
+static void print_infinite(const json_t *, const json_t *infinite, struct strbuf *out)
 {
-    UNUSED(findings);
     strbuf_addf(out, "trial %.0f diverged to infinity and is not ranked",
                 number_at(infinite, "trial"));
     if (number_at(infinite, "count") > 1) {
@@ -150,11 +144,9 @@ print_infinite(const json_t *findings, const json_t *infinite, struct strbuf *ou
     }
 }
 
-static void
-print_erratic(const json_t *findings, const json_t *list, struct strbuf *out)
+static void print_erratic(const json_t *, const json_t *list, struct strbuf *out)
 {
     const json_t *first = json_array_get(list, 0);
-    UNUSED(findings);
     strbuf_addf(out,
                 "the runs of trial %.0f range from %g to %g, far more than those of "
                 "other trials",
@@ -166,19 +158,16 @@ print_erratic(const json_t *findings, const json_t *list, struct strbuf *out)
     }
 }
 
-static void print_edit(const json_t *findings, const json_t *edit, struct strbuf *out)
+static void print_edit(const json_t *, const json_t *edit, struct strbuf *out)
 {
-    UNUSED(findings);
     strbuf_addf(out,
                 "some trials%s ran before an edit of the command or project, so their "
                 "values may be out of date",
                 json_flag(edit, "best_before") ? ", including the best," : "");
 }
 
-static void
-print_code_change(const json_t *findings, const json_t *change, struct strbuf *out)
+static void print_code_change(const json_t *, const json_t *change, struct strbuf *out)
 {
-    UNUSED(findings);
     strbuf_addf(out,
                 "some trials%s started before the project's code changed, so their "
                 "values may not be comparable with later ones",
@@ -308,10 +297,8 @@ static void print_guess(const json_t *findings, const json_t *guess, struct strb
     }
 }
 
-static void
-print_warning(const json_t *findings, const json_t *warning, struct strbuf *out)
+static void print_warning(const json_t *, const json_t *warning, struct strbuf *out)
 {
-    UNUSED(findings);
     strbuf_adds(out, json_string_value(warning));
 }
 

@@ -72,7 +72,7 @@ struct weight *outcomes_weights(const struct outcome_source *source,
  * constraints: the Pareto front and violated constraints. */
 
 /* Adds `front` and `missed` (the violated constraints) to trial objects. */
-void pareto_flags_put_rows(const struct trial_ranking *ranking, json_t *rows);
+void pareto_flags_put_rows(const struct subject *subject, json_t *rows);
 
 /* For plots, `ranking` is NULL if the sweep has a single objective and no
  * constraint. */
@@ -85,7 +85,7 @@ void pareto_flags_downsample(const struct trial_ranking *ranking,
 
 /* Adds the arrays `missed` and, with several objectives, `front`, with a boolean for
  * each kept row. */
-void pareto_flags_put_columns(const struct trial_ranking *ranking,
+void pareto_flags_put_columns(const struct subject *subject,
                               const struct columns *columns,
                               const bool *keep,
                               json_t *result);
@@ -97,6 +97,10 @@ void put_objectives(const struct sweep_spec *spec, json_t *object);
 /* `values` of a trial besides `value`, if it has any. */
 void put_results(struct store_reader *reader, json_t *trial, uint64_t run);
 
+/* Adds `missed`, and `level` if that is a lower fidelity. */
+void put_missed(const struct sweep_spec *spec,
+                const struct ranked_trial *ranking,
+                json_t *trial);
 /* Adds `front` if the trial is on the Pareto front, and `missed` with the constraints
  * that it violates. */
 void put_ranked_trial(const struct trial_ranking *ranking, size_t i, json_t *trial);
@@ -154,10 +158,23 @@ void put_joined_usage(struct db *db, json_t *trial, uint64_t run);
  * passes to a later attempt. */
 void put_resumed_at(struct db *db, json_t *object, uint64_t run, const char *metric);
 
+/* ---- query_metrics.c */
+
+/* The step, value and time of each point of a run's curve. */
+struct stmt *metric_history(struct db *db, uint64_t run, const char *name);
+
+/* ---- trial_model.c */
+
+/* Adds `model`, if the run has one among its artifacts or in its `output_dir`. */
+void put_model(struct db *db,
+               json_t *trial,
+               uint64_t run,
+               const struct sweep_spec *spec);
+
 /* ---- trial_command.c */
 
 /* Adds `command`, or the reason in `no_command`, and `fetch_config` if there is a
- * config file. */
+ * config file. Also `output_dir` and `model`. */
 void put_command(struct store_reader *reader, json_t *trial, uint64_t run);
 
 /* query_warnings.c. Owned; NULL if the sweep has all points of its trials. */

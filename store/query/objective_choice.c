@@ -7,6 +7,7 @@
 
 #include "core/metric_name.h"
 #include "core/tracking/tracking.h"
+#include "store/query/logged/logged.h"
 
 /* Children that are sampled at each end. */
 #define SAMPLE_END 8
@@ -66,7 +67,7 @@ static void sample_runs(struct sample *sample, const struct choice_scope *scope)
     }
 }
 
-/* Returns the number of the run's metrics. */
+/* Returns the number of the run's metrics, with those of its folds. */
 static size_t count_metrics(struct db *db, uint64_t run, struct map_u64 *counts)
 {
     size_t len = 0;
@@ -79,6 +80,12 @@ static size_t count_metrics(struct db *db, uint64_t run, struct map_u64 *counts)
                         map_number((uintptr_t)map_u64_get(counts, key) + 1));
             len++;
         }
+    }
+    CLEANUP(map_u64_fini) struct map_u64 of_folds = fold_metrics(db, run, 0);
+    uint64_t key = 0;
+    void *unused = nullptr;
+    for (size_t at = 0; map_u64_next(&of_folds, &at, &key, &unused); len++) {
+        map_u64_set(counts, key, map_number((uintptr_t)map_u64_get(counts, key) + 1));
     }
     return len;
 }
@@ -166,10 +173,10 @@ static void rank_candidates(struct sample *sample)
     }
 }
 
-/* A run without metrics is represented by its first child, such as a fold. */
+/* A run without metrics is represented by its first child. */
 static void read_candidates(struct sample *sample)
 {
-    struct map_u64 CLEANUP(map_u64_fini) counts = { 0 };
+    struct map_u64 CLEANUP(map_u64_fini) counts = {};
     size_t total = 0;
     for (size_t i = 0; i < sample->runs.len && total < SAMPLE_METRICS_MAX; i++) {
         uint64_t run = sample->runs.ptr[i];

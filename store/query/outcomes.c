@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "analysis/importance.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/yaml.h"
 #include "core/states.h"
@@ -57,7 +58,7 @@ static void want_sample(const struct columns *columns, bool *wanted_out)
         rows[all] = row;
         all += has_outcome(columns, row) ? 1 : 0;
     }
-    size_t parts = all < COUNTED_MAX ? all : COUNTED_MAX;
+    size_t parts = MIN_OF(all, COUNTED_MAX);
     struct rng rng = rng_stream(0, all, str_from("outcomes"), RNG_ORDER);
     for (size_t part = 0; part < parts; part++) {
         size_t begin = part * all / parts;
@@ -90,7 +91,7 @@ static size_t extrapolate(const struct outcome_source *source,
     AUTO_FREE struct learning_curve *curves =
         mem_alloc_array(columns->rows + 1, sizeof *curves);
     AUTO_FREE size_t *starts = mem_alloc_array(columns->rows + 1, sizeof *starts);
-    AUTO_VEC report_list reports = { 0 };
+    AUTO_VEC report_list reports = {};
     size_t longest = 0;
     for (size_t i = 0; i < columns->rows; i++) {
         curves[i].stopped = columns->states[i] == TRIAL_PRUNED;
@@ -99,7 +100,7 @@ static size_t extrapolate(const struct outcome_source *source,
             starts[i] = reports.len;
             curves[i].len = reports_read(source->subject, columns->runs[i], key,
                                          INT32_MAX, &reports);
-            longest = curves[i].len > longest ? curves[i].len : longest;
+            longest = MAX_OF(curves[i].len, longest);
         }
     }
     for (size_t i = 0; i < columns->rows && longest > 0; i++) {

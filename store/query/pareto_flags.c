@@ -31,8 +31,12 @@ static void take_places(const json_t *numbers, struct map_u64 *places)
     }
 }
 
-void pareto_flags_put_rows(const struct trial_ranking *ranking, json_t *rows)
+void pareto_flags_put_rows(const struct subject *subject, json_t *rows)
 {
+    const struct trial_ranking *ranking = subject->limits;
+    if (ranking == nullptr) {
+        return;
+    }
     AUTO_JSON json_t *numbers = json_array();
     struct map_u64 places;
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -43,7 +47,10 @@ void pareto_flags_put_rows(const struct trial_ranking *ranking, json_t *rows)
     for (size_t i = 0; i < ranking->trials.len; i++) {
         uintptr_t place =
             (uintptr_t)map_u64_get(&places, (uint64_t)ranking->trials.ptr[i].number);
-        if (place > 0) {
+        if (place > 0 && subject->ranking == nullptr) {
+            put_missed(ranking->spec, &ranking->trials.ptr[i],
+                       json_array_get(rows, place - 1));
+        } else if (place > 0) {
             put_ranked_trial(ranking, i, json_array_get(rows, place - 1));
         }
     }
@@ -109,11 +116,12 @@ static void put_column(const char *name,
     }
 }
 
-void pareto_flags_put_columns(const struct trial_ranking *ranking,
+void pareto_flags_put_columns(const struct subject *subject,
                               const struct columns *columns,
                               const bool *keep,
                               json_t *result)
 {
+    const struct trial_ranking *ranking = subject->limits;
     if (ranking == NULL) {
         return;
     }
@@ -124,7 +132,7 @@ void pareto_flags_put_columns(const struct trial_ranking *ranking,
         json_put(result, "missed_label",
                  json_sprintf("%s < %g", fidelity->name, fidelity->full));
     }
-    if (ranking->spec->more_len > 0) {
+    if (subject->ranking != nullptr && ranking->spec->more_len > 0) {
         put_column("front", columns, keep, flags, FLAG_PARETO, result);
     }
 }

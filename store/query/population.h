@@ -17,7 +17,7 @@ void put_best_member(struct store_reader *reader,
 void clear_copies(const struct subject *subject,
                   const struct columns *columns,
                   bool *rows);
-/* Owned; NULL unless a copy trains with its source's value of a parameter. */
-char *restored_param_warning(struct store_reader *reader, uint64_t sweep);
+/* The run that a member copies; 0: none. */
+uint64_t member_source(struct store_reader *reader, uint64_t run);
 
 #endif

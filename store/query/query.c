@@ -57,7 +57,7 @@ char *did_you_mean(const char *text, const char *const *names, size_t len)
 
 char *nearest_name(struct stmt *row, const char *text, const char *none)
 {
-    VEC(char *) names = { 0 };
+    VEC(char *) names = {};
     while (stmt_next(row)) {
         vec_push(&names, mem_strdup(col_text(row, 0)));
     }

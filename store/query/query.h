@@ -42,17 +42,17 @@ void reader_caller_destroy(struct reader_caller *caller);
 void visible_views_create(struct db *db);
 /* Whether the caller may control the sweep with this run key. */
 bool reader_may_control(struct store_reader *reader, uint64_t run);
+/* The same for EDIT on any run. */
+bool reader_may_edit(struct store_reader *reader, uint64_t run);
 
 /* Between these two the reader sees one state of the store. The end gives the first
  * failure since the beginning. */
-enum err_code reader_begin(struct store_reader *reader, struct err *err) MUST_USE;
-enum err_code reader_end(struct store_reader *reader, struct err *err) MUST_USE;
+enum err_code reader_begin(struct store_reader *reader, struct err *err);
+enum err_code reader_end(struct store_reader *reader, struct err *err);
 
 /* As store_audit; the invariants hold for the current schema only. */
-enum err_code audit_db(struct db *db,
-                       bool invariants,
-                       struct strbuf *findings,
-                       struct err *err) MUST_USE;
+enum err_code
+audit_db(struct db *db, bool invariants, struct strbuf *findings, struct err *err);
 
 /* Calls fn for each stored input of each sweep revision, with a name for messages.
  * Errors are the connection's. */
@@ -239,6 +239,8 @@ json_t *sweep_summary(struct store_reader *reader, uint64_t run);
 
 /* Whether further trials of the sweep would be like those so far. */
 bool sweep_has_forecast(struct store_reader *reader, uint64_t run);
+/* Adds "gpu_sharing" if the sweep with that run has a level of `gpus: auto`. */
+void put_gpu_sharing(struct store_reader *reader, json_t *object, uint64_t run);
 /* False if its trials only succeed or fail. */
 bool sweep_has_objective(struct store_reader *reader, uint64_t run);
 
@@ -277,7 +279,7 @@ struct columns {
 };
 
 /* The sections `space` and `forbid` of a stored file; NULL: unreadable. */
-struct space *columns_space_of(const char *text, int64_t rules) MUST_USE;
+struct space *columns_space_of(const char *text) MUST_USE;
 /* The columns of a sweep's run; errors are the connection's. */
 struct columns columns_read(struct store_reader *reader, uint64_t sweep_run);
 /* Which trials need a point, by what else is known of them. */

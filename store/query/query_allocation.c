@@ -97,7 +97,7 @@ static void note_pool(struct jobs *jobs, const struct rec_pool *said)
 static void change_state(struct job *job, enum job_state state, int64_t time_ms)
 {
     if (job->state == JOB_WAITS) {
-        job->queue_ms += max_i64(time_ms - job->since_ms, 0);
+        job->queue_ms += MAX_OF(time_ms - job->since_ms, 0);
     }
     if (state == JOB_RUNS) {
         job->earlier_ms += job->end_ms - job->start_ms;
@@ -156,7 +156,7 @@ note_agent(struct jobs *jobs, const struct rec_agent *agent, int64_t time_ms)
 
 static void read_jobs(struct db *db, struct jobs *jobs)
 {
-    struct event_scratch scratch = { 0 };
+    struct event_scratch scratch = {};
     struct record record;
     struct stmt *row = stmt_use(db, SQL_EVENTS_OF_JOBS);
     while (events_next(row, &scratch, &record)) {
@@ -220,7 +220,7 @@ static void read_all_attempts(struct db *db, const struct jobs *jobs)
         struct job *job = job_of(jobs, row);
         if (job != NULL) {
             job->all_ms += col_f64(row, 2);
-            job->active_ms = max_i64(job->active_ms, col_i64(row, 3));
+            job->active_ms = MAX_OF(job->active_ms, col_i64(row, 3));
             job->pool->has_other |= job->all_ms > own_ms(job);
         }
     }
@@ -231,6 +231,7 @@ static void read_all_attempts(struct db *db, const struct jobs *jobs)
 struct account {
     int64_t jobs;
     double job_ms, cpu_ms, gpu_ms, queue_ms, setup_ms;
+    double tail_ms;                           /* of jobs after their last trial */
     double used_ms[USE_NR];                   /* of whole jobs */
     bool has_slots;                           /* a job has several */
     bool has_before, is_batch, is_concurrent; /* the pool of a job */
@@ -242,10 +243,10 @@ static double run_ms(const struct job *job, int64_t now_ms)
     if (job->start_ms == 0) {
         return 0;
     }
-    int64_t idle_end_ms = max_i64(job->active_ms, job->start_ms) + job->pool->idle_ms;
-    int64_t ms = min_i64(job->end_ms, min_i64(idle_end_ms, now_ms)) - job->start_ms;
-    ms = job->pool->time_ms > 0 ? min_i64(ms, job->pool->time_ms) : ms;
-    return (double)(job->earlier_ms + max_i64(ms, 0));
+    int64_t idle_end_ms = MAX_OF(job->active_ms, job->start_ms) + job->pool->idle_ms;
+    int64_t ms = MIN_OF(job->end_ms, MIN_OF(idle_end_ms, now_ms)) - job->start_ms;
+    ms = job->pool->time_ms > 0 ? MIN_OF(ms, job->pool->time_ms) : ms;
+    return (double)(job->earlier_ms + MAX_OF(ms, 0));
 }
 
 static void add_job(struct job *job, int64_t now_ms, struct account *account)
@@ -256,13 +257,16 @@ static void add_job(struct job *job, int64_t now_ms, struct account *account)
     double ms = share * run_ms(job, now_ms);
     /* The agent's clock is another, and a trial on several nodes takes all slots. */
     double slots =
-        ms > 0 ? max_f64(own_ms(job) / ms, job->nodes > 1 ? 1 : job->slots) : 0;
+        ms > 0 ? MAX_OF(own_ms(job) / ms, job->nodes > 1 ? 1 : job->slots) : 0;
     account->jobs += ms > 0 ? 1 : 0;
     account->job_ms += ms;
     account->cpu_ms += ms * job->cpus * job->nodes;
     account->gpu_ms += ms * job->gpus * job->nodes;
     account->queue_ms += share * (double)job->queue_ms;
     account->setup_ms += share * (double)job->setup_ms;
+    double active_ms =
+        (double)(job->earlier_ms + MAX_OF(job->active_ms - job->start_ms, 0));
+    account->tail_ms += MAX_OF(ms - share * active_ms, 0);
     account->has_slots |= ms > 0 && job->slots > 1;
     account->has_before |= ms > 0 && job->pool->has_before;
     account->is_concurrent |= ms > 0 && job->pool->is_concurrent;
@@ -270,7 +274,7 @@ static void add_job(struct job *job, int64_t now_ms, struct account *account)
     for (size_t i = 0; i < USE_NR && slots > 0; i++) {
         account->used_ms[i] += job->own_ms[i] / slots;
     }
-    account->used_ms[USE_IDLE] += slots > 0 ? max_f64(ms - own_ms(job) / slots, 0) : 0;
+    account->used_ms[USE_IDLE] += slots > 0 ? MAX_OF(ms - own_ms(job) / slots, 0) : 0;
 }
 
 /* "4 jobs, 1.5 CPU-hours (90% finished trials, 10% idle); 3m in the queue" */
@@ -307,7 +311,7 @@ static char *describe(const struct account *account)
 static const char *main_waste(const struct account *account)
 {
     const double *used = account->used_ms;
-    if (used[USE_REPEATED] >= max_f64(used[USE_FAILED], used[USE_IDLE])) {
+    if (used[USE_REPEATED] >= MAX_OF(used[USE_FAILED], used[USE_IDLE])) {
         return account->is_batch ? RESTARTED
                    ", or request longer jobs with --time (for the pool "
                    "srun, that of sbatch)"
@@ -319,7 +323,9 @@ static const char *main_waste(const struct account *account)
     if (2 * account->setup_ms > used[USE_IDLE] && account->has_before) {
         return "in the setup of jobs; shorten --before, or run fewer and longer jobs";
     }
-    if (!account->is_batch) {
+    /* No option shortens the time in which an agent prepares or preloads a trial. */
+    if (!account->is_batch
+        || (!account->has_slots && 2 * account->tail_ms < used[USE_IDLE])) {
         return NULL;
     }
     return account->has_slots ? "in slots without a trial; lower --slots"

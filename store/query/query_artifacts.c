@@ -13,8 +13,10 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
+#include "core/work_files.h"
 #include "store/claims.h"
 #include "store/offloaded.h"
 #include "store/staged.h"
@@ -106,6 +108,22 @@ static json_t *file_json(const struct store_reader *reader, struct stmt *row)
     return object;
 }
 
+static bool is_in_home(const struct store_reader *reader, struct stmt *row)
+{
+    struct artifact_hash hash;
+    char hex[2 * ARTIFACT_HASH_BYTES + 1];
+    size_t len = 0;
+    const void *bytes = col_blob(row, COL_HASH, &len);
+    if (len != sizeof hash.bytes) { /* a claim has its sender too */
+        return false;
+    }
+    memcpy(hash.bytes, bytes, len);
+    artifact_hash_print(&hash, hex);
+    AUTO_FREE char *dir = claim_upload_dir(reader->home, nullptr);
+    AUTO_FREE char *file = mem_printf("%s/%.2s/%s", dir, hex, hex);
+    return !hash_is_provisional(hex) && fsx_exists(file);
+}
+
 /* ---- lists ---- */
 
 static void
@@ -177,6 +195,32 @@ void push_artifacts_below(struct store_reader *reader,
     push_files(reader, row, array);
 }
 
+/* Totals, and only the files that are not stored, so that many files cost little. */
+static json_t *summarize(const struct store_reader *reader, struct stmt *row)
+{
+    json_t *summary = json_object();
+    json_t *unstored = put_array(summary, "unstored");
+    int64_t bytes = 0;
+    int64_t checkpoint_bytes = 0;
+    int64_t work_files = 0;
+    while (stmt_next(row)) {
+        const char *path = col_text(row, COL_PATH);
+        bytes += col_i64(row, COL_SIZE);
+        checkpoint_bytes +=
+            text_has_head(path, CHECKPOINT_FILES_DIR, '/') ? col_i64(row, COL_SIZE) : 0;
+        work_files += artifact_is_work_file(path);
+        AUTO_JSON json_t *file =
+            is_in_home(reader, row) ? nullptr : file_json(reader, row);
+        if (file != nullptr && strcmp(json_text(file, "state"), "here") != 0) {
+            json_push(unstored, json_incref(file));
+        }
+    }
+    json_put_i64(summary, "bytes", bytes);
+    json_put_i64(summary, "checkpoint_bytes", checkpoint_bytes);
+    json_put_i64(summary, "work_files", work_files);
+    return summary;
+}
+
 /* A run, or a logged model, which has files as a run has them. */
 static struct ref find_holder(struct store_reader *reader, const char *text)
 {
@@ -190,10 +234,16 @@ json_t *query_artifacts(struct store_reader *reader, struct json_reader *args)
 {
     const char *path = "";
     bool level = false;
+    bool summary = false;
     const char *text = json_read_str(args, "run");
     json_read_opt_str(args, "path", &path);
     json_read_opt_bool(args, "level", &level);
+    json_read_opt_bool(args, "summary", &summary);
     AUTO_REF struct ref ref = find_holder(reader, text);
+    enum sql_id all = ref.kind == RUN_SWEEP ? SQL_ARTIFACTS_OF_SWEEP : SQL_ARTIFACTS_OF;
+    if (summary) {
+        return summarize(reader, stmt_of(&reader->db, all, ref.run));
+    }
     json_t *array = json_array();
     if (level) {
         AUTO_FREE char *folder = mem_printf("%s%s", path, path[0] != '\0' ? "/" : "");
@@ -202,8 +252,6 @@ json_t *query_artifacts(struct store_reader *reader, struct json_reader *args)
     } else if (path[0] != '\0') {
         push_artifacts_below(reader, ref.run, path, array);
     } else {
-        enum sql_id all =
-            ref.kind == RUN_SWEEP ? SQL_ARTIFACTS_OF_SWEEP : SQL_ARTIFACTS_OF;
         push_files(reader, stmt_of(&reader->db, all, ref.run), array);
         push_files(reader, stmt_of(&reader->db, SQL_ARTIFACTS_OF_MODELS, ref.run),
                    array);
@@ -253,7 +301,7 @@ uint64_t store_artifact_quota(struct store_reader *reader,
         uint64_t run = model_source != NULL ? track_find_run(db, model_source).run
                                             : col_u64(row, 0);
         int64_t quota = quota_of_run(db, run, quotas);
-        largest = quota > largest ? quota : largest;
+        largest = MAX_OF(quota, largest);
     }
     return db_end(db, NULL) == ERR_OK ? (uint64_t)largest : 0;
 }

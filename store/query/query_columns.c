@@ -127,7 +127,7 @@ static bool *choose_rows(const struct subject *subject,
     AUTO_STANDINGS struct standings standings =
         subject_standings(subject, columns, SIZE_MAX);
     uint32_t *ranks = standings_ranks(&standings, columns);
-    pareto_flags_downsample(subject->ranking, columns, limit, keep);
+    pareto_flags_downsample(subject->limits, columns, limit, keep);
     for (size_t i = 0; i < columns->rows; i++) {
         keep[i] = ranks[i] == 1 || (keep[i] && columns->states[i] != COLUMNS_EXCLUDED);
     }
@@ -264,7 +264,6 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
     AUTO_SUBJECT struct subject subject;
     subject_open(reader, &given, &subject);
     subject_use_reported(&subject, &given);
-    const struct trial_ranking *ranking = subject.ranking;
     struct wanted wanted = { .source = { .subject = &subject },
                              .limit = (size_t)limit,
                              .important =
@@ -280,7 +279,7 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
     json_put_i64(result, "trials", (int64_t)columns->rows);
     json_put_i64(result, "rows", (int64_t)put_runs(columns, keep, result));
     json_put_i64(result, "excluded", count_excluded(columns));
-    pareto_flags_put_columns(ranking, columns, keep, result);
+    pareto_flags_put_columns(&subject, columns, keep, result);
     wanted.source.columns = columns;
     if (forecast != 0 && points != 0) {
         put_forecasts(&wanted.source, keep, result);

@@ -102,7 +102,7 @@ static bool read_mean_of_repeats(struct db *db,
     bool is_cut = false;
     struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, trial);
     for (size_t runs = 0; stmt_next(row); runs++) {
-        struct curve_points CLEANUP(curve_points_fini) own = { .steps = { 0 } };
+        struct curve_points CLEANUP(curve_points_fini) own = { .steps = {} };
         read_own_curve(db, col_u64(row, 0), key, runs == 0 ? out : &own);
         if (runs > 0) {
             is_cut |= out->steps.len != own.steps.len;
@@ -132,7 +132,7 @@ read_curve(const struct curve_source *source, uint64_t run, struct curve_points 
 
 static void push_curve(const struct curve_source *source, uint64_t run, json_t *curve)
 {
-    struct curve_points CLEANUP(curve_points_fini) points = { .steps = { 0 } };
+    struct curve_points CLEANUP(curve_points_fini) points = { .steps = {} };
     bool is_cut = read_curve(source, run, &points);
     curve_smooth(points.values.ptr, points.values.len, source->smoothing);
     AUTO_VEC curve_buckets buckets =
@@ -175,7 +175,7 @@ static candidates rank_trials(const struct curve_source *source, bool with_exclu
     AUTO_STANDINGS struct standings standings =
         subject_standings(source->subject, columns, SIZE_MAX);
     AUTO_FREE uint32_t *ranks = standings_ranks(&standings, columns);
-    candidates all = { 0 };
+    candidates all = {};
     for (size_t i = 0; i < columns->rows; i++) {
         bool is_ranked = ranks[i] > 0 && isfinite(columns->values[i]);
         if (columns->attempts[i] > 0
@@ -241,9 +241,9 @@ static void put_curves(struct curve_source *source,
     }
     if (source->points == 0) {
         source->points =
-            (size_t)max_i64(POINTS_PER_CURVE, POINTS_SHARED / (int64_t)(count + 1));
+            (size_t)MAX_OF(POINTS_PER_CURVE, POINTS_SHARED / (int64_t)(count + 1));
     }
-    source->points = min_u64(source->points, POINTS_MAX / (count > 0 ? count : 1));
+    source->points = MIN_OF(source->points, POINTS_MAX / (count > 0 ? count : 1));
     for (size_t i = 0; i < all.len; i++) {
         if (chosen[all.ptr[i].row]) {
             put_curve(source, &all.ptr[i], (int64_t)i + 1, curves);

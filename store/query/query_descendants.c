@@ -134,8 +134,7 @@ read_page(struct store_reader *reader, struct walk *walk, const struct search *s
     AUTO_SQL struct sql sql;
     sql_init(&sql);
     bool by_results = results_need_overlay(walk->db, search);
-    write_test(walk,
-               by_results ? &(struct filter){ .clauses = { 0 } } : &search->filter,
+    write_test(walk, by_results ? &(struct filter){ .clauses = {} } : &search->filter,
                &sql);
     AUTO_STMT struct stmt test = sql_open(&sql, walk->db);
     while (db_ok(walk->db) && walk->run != 0 && json_array_size(runs) < search->max) {

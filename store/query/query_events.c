@@ -35,7 +35,7 @@ static json_t *registry_event(struct stmt *row)
 /* Gives the last one's number, or what it was. */
 static int64_t push_events(struct stmt *row, json_t *events, int64_t last)
 {
-    struct event_scratch scratch = { 0 };
+    struct event_scratch scratch = {};
     struct record record;
     while (events_next(row, &scratch, &record)) {
         if (col_i64(row, COL_KIND) == EVENT_REGISTRY) {

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "core/history.h"
 #include "samplers/gp/gp.h"
 
@@ -14,18 +15,17 @@
 /* Of a long sweep the latest that finished, and as many of those before them as there
  * is room for, evenly: the best values would be the luckiest ones, and mislead the
  * model. */
-static void want_told(void *ctx, const struct columns *columns, bool *wanted_out)
+static void want_told(void *, const struct columns *columns, bool *wanted_out)
 {
     size_t *AUTO_FREE rows = mem_alloc_array(columns->rows + 1, sizeof *rows);
     size_t len = 0;
-    UNUSED(ctx);
     for (size_t row = 0; row < columns->rows; row++) {
         if (columns->states[row] == TRIAL_FINISHED && isfinite(columns->values[row])) {
             rows[len++] = row;
         }
     }
     size_t early = len > TRAINING_LATEST ? len - TRAINING_LATEST : 0;
-    size_t some = early < TRAINING_BEST ? early : TRAINING_BEST;
+    size_t some = MIN_OF(early, TRAINING_BEST);
     for (size_t i = 0; i < some; i++) {
         wanted_out[rows[i * early / some]] = true;
     }

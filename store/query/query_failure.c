@@ -34,7 +34,7 @@ enum {
 /* When the sweep was last resumed; 0: not recently. */
 static int64_t went_on(struct store_reader *reader, uint64_t sweep)
 {
-    struct event_scratch scratch = { 0 };
+    struct event_scratch scratch = {};
     struct record record;
     int64_t since_ms = 0;
     struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_STATES, sweep);
@@ -60,7 +60,7 @@ void log_put_end(struct store_reader *reader,
                            .run = run,
                            .attempt = attempt };
     uint64_t size = logs_size(&log);
-    size_t len = (size_t)min_u64(size, out->max - out->len);
+    size_t len = (size_t)MIN_OF(size, out->max - out->len);
     if (len > 0) {
         AUTO_FREE char *bytes = mem_alloc(len);
         strbuf_add(out, bytes, logs_read(&log, size - len, (uint8_t *)bytes, len));

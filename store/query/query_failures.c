@@ -571,7 +571,7 @@ json_t *query_failures(struct store_reader *reader, struct json_reader *args)
     if (!subject_trials(&subject, columns, &trials)) {
         return result;
     }
-    struct causes causes = { 0 };
+    struct causes causes = {};
     find_ends(columns, &ends);
     if (subject_is_logged(&subject)) {
         read_failed_members(&subject, columns, &causes);

@@ -91,7 +91,7 @@ static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
     inquiry->best_len = 0;
     for (size_t i = 0; i < standings.ranked && i < SAMPLE_BEST; i++) {
         size_t row = columns_row(columns, standings.trials.ptr[i].number);
-        if (!standings.trials.ptr[i].missed && row < columns->rows) {
+        if (standings.trials.ptr[i].merit.missed == 0 && row < columns->rows) {
             inquiry->best[inquiry->best_len++] = row;
         }
     }
@@ -677,7 +677,7 @@ static void put_read(const struct inquiry *inquiry, json_t *result)
         || read_repeats(inquiry, inquiry->best[0]).runs.len > 1) {
         return;
     }
-    AUTO_VEC row_list rows = { 0 };
+    AUTO_VEC row_list rows = {};
     AUTO_FREE bool *listed = mem_alloc_array(inquiry->trials.len, sizeof *listed);
     for (size_t i = 0; i < inquiry->best_len; i++) {
         vec_push(&rows, (uint32_t)inquiry->best[i]);

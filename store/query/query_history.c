@@ -61,6 +61,7 @@ static const char *state_set_by(const struct record *record)
     case REC_MODEL:
     case REC_EXCLUDED:
     case REC_POPULATION:
+    case REC_PACKING:
     case REC_POOL:
     case REC_JOB:
     case REC_POINTS:
@@ -214,7 +215,7 @@ push_event(struct stmt *row, const struct record *record, json_t *events)
 /* Members `since` and `events`. */
 static void put_events(struct store_reader *reader, json_t *object, uint64_t run)
 {
-    struct event_scratch scratch = { 0 };
+    struct event_scratch scratch = {};
     struct record record;
     const char *state = NULL;
     json_t *events = put_array(object, "events");

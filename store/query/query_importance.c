@@ -367,6 +367,29 @@ static bool find_param(struct store_reader *reader,
     return true;
 }
 
+/* The states of the trials, in which those of a lower fidelity have no result, unless
+ * the fidelity is one of the `names`. Owned. */
+static uint8_t *states_of_one_level(const struct outcome_source *source,
+                                    const char *const names[2])
+{
+    const struct columns *columns = source->columns;
+    const struct trial_ranking *limits = source->subject->limits;
+    const char *fidelity = limits != nullptr ? limits->spec->fidelity.name : nullptr;
+    uint8_t *states = mem_alloc_array(columns->rows + 1, sizeof *states);
+    memcpy(states, columns->states, columns->rows);
+    if (fidelity == nullptr || strcmp(fidelity, names[0]) == 0
+        || strcmp(fidelity, text_or(names[1], "")) == 0) {
+        return states;
+    }
+    for (size_t i = 0; i < limits->trials.len; i++) {
+        const struct ranked_trial *trial = &limits->trials.ptr[i];
+        if (trial->missed > 0) { /* the spare element takes a trial without a row */
+            states[columns_row(columns, (uint32_t)trial->number)] = TRIAL_CANCELLED;
+        }
+    }
+    return states;
+}
+
 json_t *query_effects(struct store_reader *reader, struct json_reader *args)
 {
     const struct subject_args given = subject_read_args(args);
@@ -382,6 +405,8 @@ json_t *query_effects(struct store_reader *reader, struct json_reader *args)
     if (!outcomes_read(&source, objective, NULL, &outcomes)) {
         return result;
     }
+    AUTO_FREE uint8_t *states = states_of_one_level(&source, names);
+    outcomes.trials.states = states;
     const struct trials trials = outcomes.trials;
     for (size_t i = 0; i < len; i++) {
         if (!find_param(reader, &trials, names[i], &params[i])) {

@@ -117,7 +117,7 @@ static void read_part(const struct log_ref *log,
 
 static json_t *read_piece(const struct log_ref *log, struct piece piece, bool ended)
 {
-    struct part part = { 0 };
+    struct part part = {};
     uint64_t size = logs_size(log);
     struct log_cut cut = log_cut_find(log);
     int64_t from = (int64_t)cut.from;

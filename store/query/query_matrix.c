@@ -51,7 +51,7 @@ void matrix_refuse(struct db *db, const struct ref *ref)
 static uint64_t
 put_state(struct store_reader *reader, const struct ref *ref, json_t *matrix)
 {
-    uint64_t first_in[SWEEP_STATE_NR] = { 0 };
+    uint64_t first_in[SWEEP_STATE_NR] = {};
     enum sweep_state state = SWEEP_FINISHED;
     int64_t cells = 0;
     int64_t done = 0;
@@ -64,6 +64,7 @@ put_state(struct store_reader *reader, const struct ref *ref, json_t *matrix)
         if (cells++ == 0) {
             put_col_uuid(matrix, "first_cell", cell, CELL_UUID);
             put_col_text(matrix, "directory", cell, CELL_DIRECTORY);
+            put_gpu_sharing(reader, matrix, col_u64(cell, CELL_RUN));
         }
         first_in[own] = first_in[own] != 0 ? first_in[own] : col_u64(cell, CELL_RUN);
         state = matrix_state_add(state, own);

@@ -10,6 +10,7 @@
 #include <math.h>
 
 #include "base/mem.h"
+#include "store/query/internal.h"
 #include "store/store_internal.h"
 #include "store/track/search.h"
 
@@ -25,6 +26,37 @@ static json_t *point(struct stmt *row, bool with_attempt)
     return point;
 }
 
+/* *joined_out: the points are of several attempts. */
+static struct stmt *select_points(struct db *db,
+                                  uint64_t run,
+                                  const char *name,
+                                  int64_t attempt,
+                                  struct page page,
+                                  bool *joined_out)
+{
+    int64_t key = search_name(db, name);
+    struct joined_range range = {};
+    if (attempt == ATTEMPT_NONE) {
+        range = joined_range(db, run);
+        attempt = range.newest;
+    }
+    *joined_out = range.from < range.newest;
+    struct stmt *row =
+        stmt_of(db, *joined_out ? SQL_JOINED_POINTS : SQL_METRIC_POINTS, run);
+    bind_i64(row, key);
+    bind_i64(row, *joined_out ? range.from : attempt);
+    bind_i64(row, page.limit);
+    bind_i64(row, page.offset);
+    return row;
+}
+
+struct stmt *metric_history(struct db *db, uint64_t run, const char *name)
+{
+    bool joined = false;
+    return select_points(db, run, name, ATTEMPT_NONE, (struct page){ .limit = -1 },
+                         &joined);
+}
+
 static void history(struct store_reader *reader,
                     const struct ref *ref,
                     const char *name,
@@ -32,19 +64,9 @@ static void history(struct store_reader *reader,
                     struct page page,
                     json_t *points)
 {
-    int64_t key = search_name(&reader->db, name);
-    struct joined_range range = { 0 };
-    if (attempt == ATTEMPT_NONE) {
-        range = joined_range(&reader->db, ref->run);
-        attempt = range.newest;
-    }
-    bool joined = range.from < range.newest;
+    bool joined = false;
     struct stmt *row =
-        stmt_of(&reader->db, joined ? SQL_JOINED_POINTS : SQL_METRIC_POINTS, ref->run);
-    bind_i64(row, key);
-    bind_i64(row, joined ? range.from : attempt);
-    bind_i64(row, page.limit);
-    bind_i64(row, page.offset);
+        select_points(&reader->db, ref->run, name, attempt, page, &joined);
     while (stmt_next(row)) {
         json_push(points, point(row, joined || attempt == ATTEMPT_ALL));
         reader_spill(reader, points);
@@ -137,7 +159,7 @@ static void latest_of_attempt(struct store_reader *reader,
                               int64_t attempt,
                               json_t *array)
 {
-    struct summary sum = { 0 };
+    struct summary sum = {};
     struct stmt *row = stmt_of(&reader->db, SQL_METRIC_ALL, ref->run);
     bind_i64(row, attempt);
     while (stmt_next(row)) {

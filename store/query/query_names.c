@@ -8,6 +8,8 @@
 
 #include "store/query/query.h"
 
+#include "base/minmax.h"
+
 #define SOME_MAX 1000
 
 /* Trials of a sweep, evenly from the first to the last; other runs as they are. */
@@ -17,7 +19,7 @@ static void add_some(struct store_reader *reader,
                      int64_t some)
 {
     int64_t last = stmt_i64(stmt_of(&reader->db, SQL_TRIAL_LAST, ref->run), 0);
-    some = some > last + 1 ? last + 1 : some;
+    some = MIN_OF(last + 1, some);
     sql_add(sql, " WHERE x.run IN (0");
     for (int64_t i = 0; i < some; i++) {
         struct stmt *run = stmt_of(&reader->db, SQL_REF_NUMBER, ref->run);

@@ -4,6 +4,7 @@
  * returns the rows of given trials. With `best`, trials are sorted best first, and
  * `ranked` says how many of them can be called the best. */
 
+#include "base/minmax.h"
 #include "store/query/cell_labels.h"
 #include "store/query/internal.h"
 #include "store/query/results/run_results.h"
@@ -156,9 +157,7 @@ json_t *query_rows(struct store_reader *reader, struct json_reader *args)
             push_row(&subject, number, rows);
         }
     }
-    if (subject.ranking != NULL) {
-        pareto_flags_put_rows(subject.ranking, rows);
-    }
+    pareto_flags_put_rows(&subject, rows);
     return rows;
 }
 
@@ -224,7 +223,7 @@ find_best_first(struct subject *subject, struct search *search, size_t *ranked_o
     while (json_array_size(numbers) > most) {
         json_array_remove(numbers, json_array_size(numbers) - 1);
     }
-    *ranked_out = ranked < most ? ranked : most;
+    *ranked_out = MIN_OF(ranked, most);
     return numbers;
 }
 
@@ -250,7 +249,6 @@ json_t *query_order(struct store_reader *reader, struct json_reader *args)
     if (json_object_get(args->object, "max_results") == NULL) {
         search.max = TRIALS_MAX;
     }
-    const struct trial_ranking *ranking = subject.ranking;
     json_t *result = json_object();
     size_t ranked = 0;
     bool is_best_first = (best != 0 || search.best_first) && search.order.keys.len == 0;
@@ -266,8 +264,6 @@ json_t *query_order(struct store_reader *reader, struct json_reader *args)
         json_int_t number = json_integer_value(json_array_get(numbers, i));
         push_trial_row(&subject, (uint64_t)number, first);
     }
-    if (ranking != NULL) {
-        pareto_flags_put_rows(ranking, first);
-    }
+    pareto_flags_put_rows(&subject, first);
     return result;
 }

@@ -77,7 +77,7 @@ static struct yaml_node *read_sweep_file(struct db *db, uint64_t sweep)
 static void read_registration(struct result *result, uint64_t sweep)
 {
     AUTO_STMT struct stmt row = { .raw = NULL };
-    struct event_scratch scratch = { 0 };
+    struct event_scratch scratch = {};
     struct record record;
     open_stmt(&row, &result->reader->db, registration_sql);
     bind_u64(&row, sweep);
@@ -126,12 +126,13 @@ choose_run(const struct result *result, uint64_t sweep, bool has_outputs)
     size_t len = 0;
     for (size_t i = 0; i < standings.ranked; i++) {
         const struct standing trial = standings.trials.ptr[i];
-        if (!trial.missed && !(has_outputs && trial.pruned)
-            && (len == 0 || trial.loss == tied[0].loss)) {
+        if (trial.merit.missed == 0 && !(has_outputs && trial.pruned)
+            && (len == 0 || trial.merit.loss == tied[0].merit.loss)) {
             tied[len++] = trial;
         }
     }
-    if (len > 1 && sweep_rules_read(&result->reader->db, sweep) < TIE_BY_NUMBER_RULES) {
+    if (len > 1
+        && !rules_break_ties_by_number(sweep_rules_read(&result->reader->db, sweep))) {
         return prefer_kept(result, tied, len)->run;
     }
     return len > 0 ? tied[0].run : 0;

@@ -58,7 +58,7 @@ static void read_trials(const struct request *r,
 
 static void plot_history(const struct request *r)
 {
-    struct history_plot all[HISTORIES_MAX] = { 0 };
+    struct history_plot all[HISTORIES_MAX] = {};
     struct str others = str_from(r->others);
     struct str ref = str_from(r->given.text);
     size_t len = 0;
@@ -110,7 +110,7 @@ static void plot_slice(const struct request *r)
 static void plot_contour(const struct request *r)
 {
     AUTO_TRIALS struct plot_trials trials;
-    size_t params[2] = { 0 };
+    size_t params[2] = {};
     if (read_params(r, 2, params, &trials)) {
         (void)contour_figure(r->figure, &trials, params[0], params[1]);
     }

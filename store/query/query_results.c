@@ -69,9 +69,9 @@ json_t *query_results(struct store_reader *reader, struct json_reader *args)
     return found;
 }
 
-static void put_missed(const struct sweep_spec *spec,
-                       const struct ranked_trial *ranking,
-                       json_t *trial)
+void put_missed(const struct sweep_spec *spec,
+                const struct ranked_trial *ranking,
+                json_t *trial)
 {
     json_t *list = NULL;
     if (spec->fidelity.name != NULL && ranking->missed > 0) {
@@ -158,7 +158,7 @@ static void push_preferred(struct store_reader *reader,
                            json_t *list)
 {
     int32_t from[CONSTRAINTS_MAX];
-    struct err err = { 0 };
+    struct err err = {};
     struct sweep_spec *wanted = sweep_spec_conditions(prefer, &err);
     if (wanted == NULL) {
         db_fail(&reader->db, ERR_INVALID, "%s", err.msg);

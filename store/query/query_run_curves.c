@@ -33,7 +33,7 @@ static void timed_curve_fini(struct timed_curve *curve)
 static struct timed_curve
 read_curve(struct db *db, uint64_t run, int64_t key, struct step_range range)
 {
-    struct timed_curve curve = { .steps = { 0 } };
+    struct timed_curve curve = { .steps = {} };
     struct stmt *row = curve_stmt(db, run, key, true);
     int64_t start = 0;
     for (size_t i = 0; stmt_next(row) && col_i64(row, 0) <= range.to; i++) {

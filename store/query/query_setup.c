@@ -7,6 +7,7 @@
 #include "base/sys/fsx.h"
 #include "core/config/config.h"
 #include "package/manifest.h"
+#include "package/package.h"
 #include "store/query/budget.h"
 #include "store/query/code_versions.h"
 #include "store/query/query_matrix.h"
@@ -58,21 +59,31 @@ static json_t *describe_arguments(const struct command_template *command)
     return arguments;
 }
 
-static void
-put_values(const struct config_file *file, const json_t *params, json_t *out)
+struct config_request {
+    const char *path;
+    const json_t *params; /* they are shown elsewhere */
+    bool only_differing;
+};
+
+static void put_values(const struct config_file *file,
+                       const struct config_request *request,
+                       json_t *out)
 {
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(CONFIG_BYTES_MAX);
     config_file_names(file, &names);
     const char *all = strbuf_cstr(&names);
     for (const char *name = all; name < all + names.len; name += strlen(name) + 1) {
         AUTO_CONFIG_PATH struct config_path path = { .missing = NULL };
-        if (json_object_get(params, name) != NULL
+        if (json_object_get(request->params, name) != NULL
             || config_file_find(file, name, &path, NULL) != ERR_OK
             || path.missing != NULL) {
             continue;
         }
         const struct doc_node *node = &file->doc.nodes.ptr[path.nodes.ptr[0]];
         node = node->kind == DOC_ALIAS ? &file->doc.nodes.ptr[node->target] : node;
+        if (request->only_differing && node->kind != DOC_SCALAR) {
+            continue; /* a list that differs may also have items that do not */
+        }
         AUTO_FREE char *text =
             node->kind == DOC_SCALAR
                 ? mem_strdup(node->text)
@@ -81,17 +92,19 @@ put_values(const struct config_file *file, const json_t *params, json_t *out)
     }
 }
 
-/* From the copy among the trial's artifacts, unless that is in a bucket. */
-static json_t *describe_config(struct store_reader *reader,
-                               uint64_t run,
-                               const char *path,
-                               const json_t *params)
+/* From the artifact that `sql` finds for the run, unless that is in a bucket. */
+static json_t *read_config(struct store_reader *reader,
+                           enum sql_id sql,
+                           uint64_t run,
+                           const struct config_request *request)
 {
     json_t *values = json_object();
-    AUTO_JSON json_t *files = json_array();
+    const char *path = request->path;
     AUTO_FREE char *name = mem_printf("config/%s", text_base_name(path));
-    push_artifacts_below(reader, run, name, files);
-    const char *hash = json_text(json_array_get(files, 0), "hash");
+    struct stmt *row = stmt_of(&reader->db, sql, run);
+    bind_text(row, name);
+    AUTO_FREE char *hash = mem_strdup(stmt_next(row) ? col_text(row, 0) : "");
+    stmt_end(row);
     AUTO_FREE char *stored =
         mem_printf("%s/artifacts/%.2s/%s", reader->home, hash, hash);
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(CONFIG_BYTES_MAX);
@@ -99,13 +112,44 @@ static json_t *describe_config(struct store_reader *reader,
     if (hash[0] != '\0' && fsx_read_file(stored, &bytes, NULL) == ERR_OK
         && config_file_open(&file, path, strbuf_str(&bytes), NULL) == ERR_OK
         && !config_file_is_empty(&file)) {
-        put_values(&file, params, values);
+        put_values(&file, request, values);
     }
     return values;
 }
 
-static void
-put_setup(struct store_reader *reader, const struct ref *trial, json_t *setup)
+/* Values that all trials share may be passwords. The first and the last trial stand for
+ * the others. */
+static json_t *describe_config(struct store_reader *reader,
+                               const struct ref *trial,
+                               const struct config_request *request)
+{
+    static const enum sql_id others[] = { SQL_CONFIG_OF_FIRST_CHILD,
+                                          SQL_CONFIG_OF_LAST_CHILD };
+    AUTO_JSON json_t *own = read_config(reader, SQL_CONFIG_OF_RUN, trial->run, request);
+    if (!request->only_differing) {
+        return json_incref(own);
+    }
+    json_t *differing = json_object();
+    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
+        AUTO_JSON json_t *other =
+            read_config(reader, others[i], trial->parent, request);
+        const char *name = nullptr;
+        json_t *value = nullptr;
+        json_object_foreach(own, name, value)
+        {
+            const json_t *theirs = json_object_get(other, name);
+            if (theirs != nullptr && !json_equal(value, theirs)) {
+                put_named(differing, name, json_incref(value));
+            }
+        }
+    }
+    return differing;
+}
+
+static void put_setup(struct store_reader *reader,
+                      const struct ref *trial,
+                      bool only_differing,
+                      json_t *setup)
 {
     AUTO_JSON json_t *shown = json_object();
     struct stmt *row = stmt_of(&reader->db, SQL_TRIAL_REVISION, trial->run);
@@ -121,9 +165,12 @@ put_setup(struct store_reader *reader, const struct ref *trial, json_t *setup)
         json_put(setup, "arguments", describe_arguments(spec->command));
     }
     if (spec != NULL && spec->config != NULL) {
-        json_put(setup, "config",
-                 describe_config(reader, trial->run, spec->config->path,
-                                 json_object_get(shown, "params")));
+        const struct config_request request = {
+            .path = spec->config->path,
+            .params = json_object_get(shown, "params"),
+            .only_differing = only_differing || !reader_may_edit(reader, trial->run)
+        };
+        json_put(setup, "config", describe_config(reader, trial, &request));
     }
     const json_t *tags = json_object_get(shown, "tags");
     json_put(
@@ -151,8 +198,10 @@ json_t *query_setup(struct store_reader *reader, struct json_reader *args)
 {
     AUTO_REF struct ref trial = find_trial(reader, args);
     json_t *setup = json_object();
+    bool only_differing = false;
+    json_read_opt_bool(args, "only_differing", &only_differing);
     if (db_ok(&reader->db) && trial.run != 0) {
-        put_setup(reader, &trial, setup);
+        put_setup(reader, &trial, only_differing, setup);
     }
     return setup;
 }
@@ -171,7 +220,7 @@ static bool read_packaged(const char *home,
     }
     AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
     AUTO_FREE char *tar = blob_path(blobs, &hash);
-    struct err err = { 0 };
+    struct err err = {};
     bool is_read = manifest_read_package(tar, &manifest, &err) == ERR_OK;
     for (size_t i = 0; is_read && i < manifest.entries.len; i++) {
         const struct manifest_entry *entry = &manifest.entries.ptr[i];
@@ -183,6 +232,17 @@ static bool read_packaged(const char *home,
     return false;
 }
 
+/* As store_package_is_withheld decides for the whole package. */
+static bool
+may_read_file(struct store_reader *reader, const struct ref *trial, const char *path)
+{
+    if (file_name_is_private(path) || path[0] == '.' || strstr(path, "/.") != nullptr) {
+        return reader_may_control(reader, trial->parent);
+    }
+    return file_role_of(path, false) != ROLE_CONFIG
+           || reader_may_edit(reader, trial->run);
+}
+
 /* Only a file that `setup` lists as code, from a package of the sweep. */
 json_t *query_code_file(struct store_reader *reader, struct json_reader *args)
 {
@@ -190,8 +250,8 @@ json_t *query_code_file(struct store_reader *reader, struct json_reader *args)
     const char *path = text_or(json_read_str(args, "path"), "");
     AUTO_JSON json_t *setup = json_object();
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(CODE_BYTES_MAX);
-    if (db_ok(&reader->db) && trial.run != 0) {
-        put_setup(reader, &trial, setup);
+    if (db_ok(&reader->db) && trial.run != 0 && may_read_file(reader, &trial, path)) {
+        put_setup(reader, &trial, true, setup);
     }
     const char *version = json_str(json_object_get(setup, "code"), path);
     bool found = false;

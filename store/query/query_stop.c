@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "core/states.h"
 
 /* Columns of SQL_RUNG_ENTRIES. */
@@ -35,7 +36,7 @@ static size_t count_entry(struct rung_counts *counts, int64_t rung, int64_t step
         vec_push(&counts->list, ((struct rung_count){ .rung = rung, .step = step }));
     }
     struct rung_count *count = &counts->list.ptr[i];
-    count->step = step < count->step ? step : count->step;
+    count->step = MIN_OF(step, count->step);
     count->reached++;
     return i;
 }
@@ -94,7 +95,7 @@ static int by_rung(const void *a, const void *b)
 
 static void put_rungs(struct store_reader *reader, json_t *sweep, uint32_t key)
 {
-    struct rung_counts counts = { 0 };
+    struct rung_counts counts = {};
     count_rungs(reader, key, &counts);
     if (counts.list.len > 0) {
         json_t *rungs = put_array(sweep, "rungs");
@@ -145,8 +146,8 @@ void put_stopping(struct store_reader *reader,
                   json_t *sweep,
                   const struct stopped_of *of)
 {
-    struct used finished = { 0 };
-    struct used pruned = { 0 };
+    struct used finished = {};
+    struct used pruned = {};
     struct stmt *row = stmt_of(&reader->db, SQL_STEPS_USED, of->run);
     bind_text(row, of->metric);
     while (stmt_next(row)) {

@@ -4,6 +4,7 @@
 #include "store/query/subject.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/states.h"
 #include "store/query/budget.h"
 #include "store/query/query_matrix.h"
@@ -42,7 +43,7 @@ static void put_subject(struct subject *subject, bool params, json_t *result)
 static void put_best(const struct subject *subject, json_t *result)
 {
     AUTO_STANDINGS struct standings standings = subject_standings(subject, NULL, 1);
-    if (standings.ranked > 0) {
+    if (standings_best(&standings) != nullptr) {
         json_put_f64(result, "best", standings.trials.ptr[0].value);
     }
 }
@@ -50,14 +51,14 @@ static void put_best(const struct subject *subject, json_t *result)
 /* Returns whether any trial is running. */
 static bool put_counts(const struct columns *columns, json_t *result)
 {
-    int64_t counts[COLUMNS_EXCLUDED + 1] = { 0 };
+    int64_t counts[COLUMNS_EXCLUDED + 1] = {};
     int64_t first_ms = 0;
     int64_t last_ms = 0;
     for (size_t i = 0; i < columns->rows; i++) {
         int64_t start = columns->starts[i];
         counts[columns->states[i] % ARRAY_LEN(counts)]++;
         first_ms = start > 0 && (first_ms == 0 || start < first_ms) ? start : first_ms;
-        last_ms = columns->ends[i] > last_ms ? columns->ends[i] : last_ms;
+        last_ms = MAX_OF(columns->ends[i], last_ms);
     }
     json_t *trials = json_object();
     json_put(result, "trials", trials);
@@ -121,8 +122,7 @@ static void put_version(const struct columns *columns, json_t *result)
 /* These describe the sweep's objective, not the chosen metric. */
 static void drop_objective(json_t *summary)
 {
-    static const char *const keys[] = { "best",        "forecast", "objectives",
-                                        "constraints", "front",    "fidelity" };
+    static const char *const keys[] = { "best", "forecast", "objectives", "front" };
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         IGNORE_ERR(json_object_del(summary, keys[i]), "it may be absent");
     }

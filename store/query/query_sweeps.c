@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_sweeps.c – the `ls`, `progress`, `show`, `revisions` and `resolve`
  * queries. Counting trials takes one pass over the sweep's runs. */
+#include "core/gpu_share.h"
 #include "core/spec/results.h"
 #include "store/query/internal.h"
 
@@ -263,6 +264,16 @@ static void put_counts(struct store_reader *reader, json_t *sweep, struct stmt *
     }
 }
 
+void put_gpu_sharing(struct store_reader *reader, json_t *object, uint64_t run)
+{
+    struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_TAG, run);
+    bind_text(row, TAG_GPUS_SHARING);
+    if (stmt_next(row)) {
+        put_col_text(object, "gpu_sharing", row, 0);
+    }
+    stmt_end(row);
+}
+
 /* Adds what the state alone does not show: whether a user paused it, and whether
  * anything is there to run it. */
 static void put_status(struct store_reader *reader, json_t *sweep, struct stmt *row)
@@ -274,6 +285,7 @@ static void put_status(struct store_reader *reader, json_t *sweep, struct stmt *
                && source_is_interrupted(&reader->source, col_u32(row, COL_KEY))) {
         json_put_bool(sweep, "interrupted", true);
     }
+    put_gpu_sharing(reader, sweep, col_u64(row, COL_RUN));
 }
 
 /* The engine ranks such a sweep by a placeholder; see also SQL_HAS_VALUE. */
@@ -381,7 +393,7 @@ static void put_membership(struct store_reader *reader, json_t *sweep, struct st
 
 json_t *query_ls(struct store_reader *reader, struct json_reader *args)
 {
-    CLEANUP(map_u64_fini) struct map_u64 listed = { 0 };
+    CLEANUP(map_u64_fini) struct map_u64 listed = {};
     int64_t matrices = 0; /* in place of their cells */
     json_read_opt_i64(args, "matrices", &matrices);
     json_t *sweeps = json_array();
@@ -607,10 +619,9 @@ struct blob_visitor {
     void *ctx;
 };
 
-static void visit_input_blob(void *ctx, const char *hash, const char *name)
+static void visit_input_blob(void *ctx, const char *hash, const char *)
 {
     const struct blob_visitor *visitor = ctx;
-    UNUSED(name);
     visitor->fn(visitor->ctx, hash);
 }
 

@@ -14,6 +14,7 @@
 #include "store/query/subject.h"
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "core/states.h"
 
@@ -82,9 +83,9 @@ add_lane(struct store_reader *reader, struct timeline *t, int64_t agent)
 static void
 add_stretch(struct store_reader *reader, struct timeline *t, struct stretch s)
 {
-    s.end = s.end < s.start ? s.start : s.end;
+    s.end = MAX_OF(s.start, s.end);
     t->from = t->all.len == 0 || s.start < t->from ? s.start : t->from;
-    t->to = s.end > t->to ? s.end : t->to;
+    t->to = MAX_OF(s.end, t->to);
     vec_push(&t->all, s);
     struct lane *lane = lane_of(t, s.agent);
     lane = lane != NULL ? lane : add_lane(reader, t, s.agent);
@@ -114,7 +115,7 @@ static int64_t estimate_end(struct db *db, const struct columns *columns, size_t
     int64_t now = clock_wall().ms;
     int64_t last =
         stmt_i64(stmt_of(db, SQL_MEMBER_LAST_ACTIVITY, columns->runs[row]), 0);
-    last = last > columns->starts[row] ? last : columns->starts[row];
+    last = MAX_OF(last, columns->starts[row]);
     return columns->states[row] == TRIAL_RUNNING && now - last < SILENCE_MS_MAX ? now
                                                                                 : last;
 }
@@ -160,8 +161,8 @@ static void cover(struct timeline *t, const struct stretch *s)
     double to = (double)(s->end - t->from) / width;
     size_t last = to < (double)t->buckets ? (size_t)to : t->buckets - 1;
     for (size_t i = (size_t)from; lane != NULL && i <= last; i++) {
-        double low = from > (double)i ? from : (double)i;
-        double high = to < (double)i + 1 ? to : (double)i + 1;
+        double low = MAX_OF(from, (double)i);
+        double high = MIN_OF(to, (double)i + 1);
         lane->busy[i] += high > low ? high - low : 0;
     }
     if (lane != NULL && s->end_kind != END_NONE) {

@@ -207,11 +207,14 @@ json_t *query_trials(struct store_reader *reader, struct json_reader *args)
 
 static void measure(const struct subject *subject, json_t *trials)
 {
+    struct members *cache = nullptr;
     for (size_t i = 0; i < json_array_size(trials); i++) {
         json_t *trial = json_array_get(trials, i);
-        put_metrics(subject->reader, trial,
-                    subject_trial_key(subject, (uint64_t)json_int(trial, "number")));
+        uint64_t run = subject_trial_key(subject, (uint64_t)json_int(trial, "number"));
+        put_metrics(subject->reader, trial, run);
+        put_fold_means(&subject->reader->db, subject->members, &cache, trial, run);
     }
+    members_destroy(cache);
 }
 
 static json_t *best_trials(struct subject *subject, size_t count)
@@ -224,6 +227,7 @@ static json_t *best_trials(struct subject *subject, size_t count)
             json_put_bool(json_array_get(best, i), "confirmed", true);
         }
     }
+    pareto_flags_put_rows(subject, best);
     return best;
 }
 

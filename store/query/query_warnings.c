@@ -5,6 +5,7 @@
 #include "store/query/query.h"
 
 #include "analysis/checks/checks.h"
+#include "base/minmax.h"
 #include "base/yaml.h"
 #include "core/gpu_share.h"
 #include "core/logged_param.h"
@@ -16,8 +17,8 @@
 #include "core/work_files.h"
 #include "store/query/code_versions.h"
 #include "store/query/internal.h"
-#include "store/query/population.h"
 #include "store/query/query_matrix.h"
+#include "store/query/restored_params.h"
 
 /* Trials that are read from each end of the sweep. */
 #define WINDOW_TRIALS 50
@@ -102,7 +103,7 @@ int64_t user_edit_time(struct store_reader *reader, uint64_t sweep)
 static json_t *read_trials(const struct sample *sample, bool with_metrics)
 {
     int64_t latest = sample->last_trial + 1 - WINDOW_TRIALS;
-    const int64_t starts[] = { 0, latest > WINDOW_TRIALS ? latest : WINDOW_TRIALS };
+    const int64_t starts[] = { 0, MAX_OF(latest, WINDOW_TRIALS) };
     json_t *trials = json_array();
     for (size_t i = 0; i < ARRAY_LEN(starts); i++) {
         struct stmt *row =
@@ -298,11 +299,12 @@ static void check_trial(struct sample *sample,
     put_first(warnings, "logged", logged);
     put_first(warnings, "series", json_str(tags, "winnow.metric_note"));
     put_first(warnings, "unassigned_gpu", json_str(tags, TAG_GPUS_UNASSIGNED));
-    put_first(warnings, "gpu_fraction", json_str(tags, TAG_GPUS_FRACTION));
     check_experiment(tags, warnings);
     if (strcmp(json_text(trial, "state"), "finished") == 0) {
         json_put_i64(run, "number", json_int(trial, "number"));
-        check_series(sample, run, warnings);
+        if (!json_flag(trial, "excluded")) {
+            check_series(sample, run, warnings);
+        }
         check_units(sample, run, warnings);
         check_suggest(run, warnings);
     }
@@ -350,12 +352,11 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     put_first(warnings, WARNING_CHANGED_DATA, json_str(tags, TAG_FILES_CHANGED));
     put_first(warnings, "linked_data", json_str(tags, TAG_FILES_LINKED));
     put_first(warnings, "repeated_files", json_str(tags, TAG_FILES_REPEATED));
-    put_first(warnings, WARNING_REUSABLE, json_str(tags, TAG_FILES_REUSABLE));
     AUTO_JSON json_t *versions = code_versions_compare(&reader->db, &sweep, 1);
     put_first(warnings, WARNING_CODE_CHANGE, json_str(versions, "text"));
     AUTO_FREE char *thinned = thinning_warning(&reader->db, sweep);
     put_first(warnings, "thinned", thinned);
-    AUTO_FREE char *restored = restored_param_warning(reader, sweep);
+    AUTO_FREE char *restored = restored_param_warning(reader, sweep, text);
     put_first(warnings, "restored_param", restored);
     sample.since_ms = program_edit_time(reader, sweep);
     sample.units = json_object();
@@ -388,7 +389,7 @@ static json_t *matrix_warnings(struct store_reader *reader, uint64_t matrix)
 {
     json_t *warnings = json_object();
     struct stmt *cell = stmt_of(&reader->db, SQL_CELLS_CURRENT, matrix);
-    VEC(uint64_t) cells = { 0 };
+    VEC(uint64_t) cells = {};
     while (stmt_next(cell)) {
         vec_push(&cells, col_u64(cell, CELL_RUN));
         AUTO_JSON json_t *own = cells.len <= WINDOW_CELLS

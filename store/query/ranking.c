@@ -60,8 +60,9 @@ keep_split(struct db *db, enum data_phase split, struct standings *standings)
 static void follow_search(struct db *db, uint64_t parent, struct standings *standings)
 {
     struct standing *trials = standings->trials.ptr;
-    AUTO_VEC VEC(uint64_t) tied = { 0 };
-    for (size_t i = 0; i < standings->ranked && trials[i].loss == trials[0].loss; i++) {
+    AUTO_VEC VEC(uint64_t) tied = {};
+    for (size_t i = 0;
+         i < standings->ranked && trials[i].merit.loss == trials[0].merit.loss; i++) {
         vec_push(&tied, trials[i].run);
     }
     size_t at = best_params_find(db, parent, tied.ptr, tied.len);
@@ -91,7 +92,10 @@ static struct standings of_members(const struct subject *subject, size_t count)
 {
     bool are_children = subject->kind == SUBJECT_RUN;
     struct standings standings =
-        standings_begin(&subject->objective, are_children ? SIZE_MAX : count);
+        subject->kind == SUBJECT_SWEEP
+            ? standings_begin_other(&subject->reader->db, subject->run,
+                                    &subject->objective, subject->limits, count)
+            : standings_begin(&subject->objective, are_children ? SIZE_MAX : count);
     if (subject->choice.goal_source != CHOICE_UNKNOWN) {
         standings_add_columns(&standings, &subject->columns,
                               members_never_end(subject->members));
@@ -123,7 +127,7 @@ uint32_t *standings_ranks(const struct standings *standings,
     uint32_t *ranks = mem_alloc_array(columns->rows + 1, sizeof *ranks);
     for (size_t i = 0; i < standings->ranked; i++) {
         const struct standing *trial = &standings->trials.ptr[i];
-        if (!trial->missed && !trial->partial) {
+        if (trial->merit.missed == 0 && !trial->merit.partial) {
             ranks[columns_row(columns, trial->number)] = (uint32_t)i + 1;
         }
     }
@@ -146,7 +150,10 @@ size_t standings_order(const struct standings *standings, json_t *numbers)
         json_t *number = map_u64_del(&listed, trial->number);
         if (number != NULL) {
             first = first != NULL ? first : trial;
-            ranked += !trial->missed && trial->partial == first->partial ? 1 : 0;
+            ranked +=
+                trial->merit.missed == 0 && trial->merit.partial == first->merit.partial
+                    ? 1
+                    : 0;
             json_push(ordered, json_incref(number));
         }
     }

@@ -250,3 +250,9 @@ enum err_code store_read(struct store_reader *reader,
                "nothing was written");
     return code;
 }
+
+enum err_code
+store_reader_data_version(struct store_reader *reader, int64_t *out, struct err *err)
+{
+    return db_number(&reader->db, "PRAGMA data_version", out, err);
+}

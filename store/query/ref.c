@@ -51,7 +51,7 @@ struct ref ref_load(struct store_reader *reader, uint64_t run)
     if (!stmt_next(row)) {
         db_fail(&reader->db, ERR_CORRUPT, "run %llu is missing from the store",
                 (unsigned long long)run);
-        return (struct ref){ 0 };
+        return (struct ref){};
     }
     col_uuid(row, 0, ref.run_id.hex);
     ref.kind = (enum run_kind)col_u32(row, 1);
@@ -167,7 +167,7 @@ static uint64_t trial_key(struct store_reader *reader, uint64_t sweep, uint32_t 
 /* 0 when nothing fits. */
 static uint64_t find_prefix(struct store_reader *reader, const char *prefix)
 {
-    struct hits hits = { 0 };
+    struct hits hits = {};
     if (!is_prefix(prefix)) {
         return 0;
     }
@@ -354,12 +354,12 @@ static uint64_t find_best(struct store_reader *reader, const struct subject_ref 
     AUTO_STANDINGS struct standings standings = subject_standings(&subject, NULL, 1);
     const struct standing *best = standings_best(&standings);
     if (best == NULL) {
-        db_fail(
-            &reader->db, ERR_NOTFOUND, "'%s' has no best trial: none %s", subject.name,
-            standings.ranked == 0 ? "has a result that counts"
-            : subject.ranking != NULL && subject.ranking->spec->fidelity.name != NULL
-                ? "has finished at the full fidelity"
-                : "satisfies the constraints");
+        db_fail(&reader->db, ERR_NOTFOUND, "'%s' has no best trial: none %s",
+                subject.name,
+                standings.ranked == 0 ? "has a result that counts"
+                : subject.limits != NULL && subject.limits->spec->fidelity.name != NULL
+                    ? "has finished at the full fidelity"
+                    : "satisfies the constraints");
     }
     return best != NULL ? best->number : 0;
 }
@@ -466,7 +466,7 @@ static struct subject_ref find_any(struct store_reader *reader, const char *text
 struct ref ref_find(struct store_reader *reader, const char *text)
 {
     if (text == NULL) {
-        return (struct ref){ 0 };
+        return (struct ref){};
     }
     struct subject_ref ref = find_any(reader, text);
     if (ref.kind == SUBJECT_EXPERIMENT) {

@@ -7,7 +7,7 @@
 
 struct map_u64 repeated_params(struct db *db, uint64_t run)
 {
-    struct map_u64 keys = { 0 };
+    struct map_u64 keys = {};
     struct stmt *row = stmt_of(db, SQL_METRICS_LIKE_PARAMS, run);
     while (stmt_next(row)) {
         AUTO_STRBUF struct strbuf printed = STRBUF_INIT(NUM_TEXT_SIZE);

@@ -42,9 +42,8 @@ struct replay {
     const char *logs_dir; /* HOME/logs */
     store_replay_fn fn;
     void *ctx;
-    const struct siblings *of;    /* of other trials nothing; NULL: everything */
-    struct map_u64 sweeps;        /* sweep key → struct run_id, owned */
-    struct map_u64 follows_steps; /* keys of the sweeps with rules 10 or later */
+    const struct siblings *of; /* of other trials nothing; NULL: everything */
+    struct map_u64 sweeps;     /* sweep key → struct run_id, owned */
     VEC(struct live) live;
     struct map_u64 live_index; /* run and attempt → index + 1 in live */
     struct map_u64 joined; /* run → index + 1 in live of its newest joined attempt */
@@ -90,9 +89,7 @@ static void revive(struct replay *replay, const struct record *record)
 static void track(struct replay *replay, const struct record *record)
 {
     uint64_t key = live_key(record);
-    if (record->kind == REC_SWEEP_CREATED && record->as.sweep_created.rules >= 10) {
-        map_u64_set(&replay->follows_steps, record->key.sweep, replay);
-    } else if (record->kind == REC_ASSIGNED) {
+    if (record->kind == REC_ASSIGNED) {
         struct live live = { .run = record->run_key, .key = record->key };
         vec_push(&replay->live, live);
         void *at = map_number(replay->live.len);
@@ -106,8 +103,7 @@ static void track(struct replay *replay, const struct record *record)
         if (at != 0) {
             struct live *live = &replay->live.ptr[at - 1];
             live->over = true;
-            if (!live->joined && ended_is_interruption(&record->as.ended)
-                && map_u64_get(&replay->follows_steps, record->key.sweep) != NULL) {
+            if (!live->joined && ended_is_interruption(&record->as.ended)) {
                 join(replay, live);
             }
         }
@@ -128,7 +124,7 @@ static void track(struct replay *replay, const struct record *record)
 static struct run_id trial_run_id(const struct replay *replay, struct attempt_key key)
 {
     const struct run_id *sweep = map_u64_get(&replay->sweeps, key.sweep);
-    return sweep != NULL ? run_id_of_trial(sweep, key.trial) : (struct run_id){ 0 };
+    return sweep != NULL ? run_id_of_trial(sweep, key.trial) : (struct run_id){};
 }
 
 static void learn_run_ids(struct replay *replay, struct record *record)
@@ -324,7 +320,6 @@ static void replay_fini(struct replay *replay)
     vec_fini(&replay->live);
     map_u64_fini(&replay->live_index);
     map_u64_fini(&replay->joined);
-    map_u64_fini(&replay->follows_steps);
 }
 
 static void replay_run(struct replay *replay)
@@ -332,7 +327,6 @@ static void replay_run(struct replay *replay)
     map_u64_init(&replay->sweeps);
     map_u64_init(&replay->live_index);
     map_u64_init(&replay->joined);
-    map_u64_init(&replay->follows_steps);
     map_str_init(&replay->points.index);
     replay_events(replay);
     for (size_t i = 0; i < replay->live.len && db_ok(replay->db); i++) {

@@ -47,10 +47,10 @@ void reports_put_finding(const struct subject *subject,
 {
     const struct objective *objective = &subject->objective;
     int64_t key = search_name(&subject->reader->db, objective->metric);
-    AUTO_VEC VEC(struct curve_summary) curves = { 0 };
+    AUTO_VEC VEC(struct curve_summary) curves = {};
     size_t left = FINDING_POINTS_MAX;
     for (size_t i = 0; i < rows->len; i++) {
-        AUTO_VEC report_list losses = { 0 };
+        AUTO_VEC report_list losses = {};
         left -= reports_read(subject, columns->runs[rows->ptr[i]], key, left, &losses);
         if (left == 0 || (i == 0 && losses.len < REREADING_REPORTS_MIN)) {
             break;

@@ -76,7 +76,7 @@ static void find_best(struct store_reader *reader, struct siblings *out)
 {
     AUTO_STANDINGS struct standings standings = sweep_standings(reader, out->sweep, 1);
     const struct standing *best = standings_best(&standings);
-    out->has_best = best != NULL && !best->partial;
+    out->has_best = best != NULL && !best->merit.partial;
     if (out->has_best) {
         out->best_value = best->value;
         out->best_number = best->number;

@@ -56,7 +56,7 @@ void trial_files_fini(struct trial_file_list *list)
 struct run_bytes
 staged_measure(struct store_reader *reader, uint64_t run, bool counts_absent)
 {
-    struct run_bytes bytes = { 0 };
+    struct run_bytes bytes = {};
     struct stmt *row = stmt_of(&reader->db, SQL_ARTIFACT_SIZES, run);
     while (stmt_next(row)) {
         const char *hash = col_text(row, 0);
@@ -118,7 +118,7 @@ static bool is_abandoned(struct store_reader *reader, const char *relative)
 
 struct staged_removal staged_collect(struct store_reader *reader, bool dry_run)
 {
-    struct staged_removal removed = { 0 };
+    struct staged_removal removed = {};
     AUTO_FREE char *dir = fsx_path_join(reader->home, STAGING_DIR);
     AUTO_WALK struct walk walk = walk_open(dir);
     while (walk_next(&walk)) {

@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "core/states.h"
 #include "store/query/internal.h"
 #include "store/query/results/run_results.h"
@@ -45,6 +46,7 @@ static void read_sweep(struct subject *subject)
     subject->choice.metric_source = CHOICE_FILE;
     subject->choice.goal_source = CHOICE_FILE;
     subject->ranking = cache_ranking(reader, subject->run, &subject->own_ranking);
+    subject->limits = subject->ranking;
 }
 
 /* Leaves no string NULL, so that queries need no checks after an error. */
@@ -110,7 +112,7 @@ static struct choice_scope scope_of(const struct subject *subject, uint64_t *run
         return scope;
     }
     const struct columns *columns = &subject->members->columns;
-    AUTO_VEC VEC(uint64_t) usable = { 0 };
+    AUTO_VEC VEC(uint64_t) usable = {};
     bool any_finished = memchr(columns->states, TRIAL_FINISHED, columns->rows) != NULL;
     for (size_t i = columns->rows; i-- > 0;) {
         if (columns->states[i] == TRIAL_FINISHED || !any_finished) {
@@ -118,7 +120,7 @@ static struct choice_scope scope_of(const struct subject *subject, uint64_t *run
         }
     }
     scope.runs = runs;
-    scope.runs_len = usable.len < SAMPLE_RUNS ? usable.len : SAMPLE_RUNS;
+    scope.runs_len = MIN_OF(usable.len, SAMPLE_RUNS);
     for (size_t i = 0; i < scope.runs_len; i++) {
         runs[i] = usable.ptr[i * usable.len / scope.runs_len];
     }
@@ -434,8 +436,7 @@ struct wanted_rows {
 static void copy_wanted(void *ctx, const struct columns *columns, bool *wanted_out)
 {
     const struct wanted_rows *rows = ctx;
-    memcpy(wanted_out, rows->wanted,
-           columns->rows < rows->len ? columns->rows : rows->len);
+    memcpy(wanted_out, rows->wanted, MIN_OF(columns->rows, rows->len));
 }
 
 /* The members of a sweep are its trials, so the rows are the same. */

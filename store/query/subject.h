@@ -52,6 +52,8 @@ struct subject {
     /* Only for a sweep that is ranked as its file specifies; NULL there with a single
      * objective and no constraint. */
     const struct trial_ranking *ranking;
+    /* The same under any metric, for the fidelity and the constraints. */
+    const struct trial_ranking *limits;
     /* NULL for such a sweep, whose trials have their values in the store. */
     struct members *members;
     bool is_reread; /* by subject_reread; else members have their usual results */

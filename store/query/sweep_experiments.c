@@ -2,6 +2,7 @@
 /* sweep_experiments.c – chooses the experiment of a new sweep, and reads it back. */
 #include "store/sweep_experiments.h"
 
+#include "base/minmax.h"
 #include "store/access/access.h"
 #include "store/query/query.h"
 #include "store/track/track.h"
@@ -96,8 +97,7 @@ void sweep_experiments_move(struct sweep_experiments *from,
     size_t pos = 0;
     uint64_t sweep = 0;
     void *experiment = NULL;
-    to->last_sweep =
-        from->last_sweep > to->last_sweep ? from->last_sweep : to->last_sweep;
+    to->last_sweep = MAX_OF(from->last_sweep, to->last_sweep);
     while (map_u64_next(&from->by_sweep, &pos, &sweep, &experiment)) {
         experiment_destroy(map_u64_set(&to->by_sweep, sweep, experiment));
         map_u64_del(&from->by_sweep, sweep);

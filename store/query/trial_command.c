@@ -85,12 +85,12 @@ static void add_params(struct line *line)
         return;
     }
     bool all = strstr(spec->text, "WINNOW_PARAM") != NULL;
-    for (size_t i = 0; i < spec->space->len; i++) {
+    for (size_t i = 0; i < space_len_all(spec->space); i++) {
+        double v = space_at(spec->space, i, line->x);
         bool arrives = spec->config != NULL || command_uses_param(spec->command, i);
-        if ((all || !arrives)
-            && space_value(spec->space, i, line->x[i]).kind != VALUE_NONE) {
+        if ((all || !arrives) && space_value(spec->space, i, v).kind != VALUE_NONE) {
             strbuf_reset(&text);
-            point_print_value(spec->space, i, line->x[i], &text);
+            point_print_value(spec->space, i, v, &text);
             add_variable(line, "WINNOW_PARAM_", spec->space->params[i].name,
                          strbuf_cstr(&text));
         }
@@ -227,7 +227,7 @@ static enum err_code put_line(json_t *trial,
                               struct err *err)
 {
     AUTO_JSON json_t *paths = json_array(); /* owns the strings of `inputs` */
-    AUTO_VEC VEC(const char *) inputs = { 0 };
+    AUTO_VEC VEC(const char *) inputs = {};
     for (size_t i = 0; i < spec->inputs.len; i++) {
         if (spec->inputs.ptr[i].path == NULL) {
             return err_set(err, ERR_STATE,
@@ -250,13 +250,14 @@ static enum err_code put_line(json_t *trial,
                                                         spec_run_seed(spec, number)),
                                   .number = spec_number_for_program(spec, number),
                                   .attempt = 1,
+                                  .port = 29500, /* PyTorch's default */
                                   .run_id = json_text(trial, "run_id"),
                                   .artifacts = dir,
                                   .checkpoint_dir = dir,
                                   .config = in_copy ? spec->config->path : config,
                                   .args_json_file = json,
                                   .inputs = inputs.ptr };
-    CLEANUP(argv_fini) struct argv argv = { 0 };
+    CLEANUP(argv_fini) struct argv argv = {};
     if (command_expand(spec->command, spec->space, x, &line.setting, &argv, err)
         != ERR_OK) {
         return err->code;
@@ -285,7 +286,7 @@ static uint64_t put_stand_in(struct store_reader *reader, json_t *trial, uint64_
 static void
 put_output_dir(json_t *trial, const struct sweep_spec *spec, struct stmt *row)
 {
-    struct run_id sweep = { 0 };
+    struct run_id sweep = {};
     if (spec != NULL && spec->run.keeps_checkpoint_dir && col_uuid(row, 5, sweep.hex)) {
         AUTO_FREE char *root =
             fsx_path_join(text_or(col_text(row, 4), "."), spec->run.checkpoint_path);
@@ -296,6 +297,7 @@ put_output_dir(json_t *trial, const struct sweep_spec *spec, struct stmt *row)
 
 void put_command(struct store_reader *reader, json_t *trial, uint64_t run)
 {
+    uint64_t own = run;
     run = put_stand_in(reader, trial, run);
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     struct stmt *row = stmt_of(&reader->db, SQL_TRIAL_REVISION, run);
@@ -307,6 +309,9 @@ void put_command(struct store_reader *reader, json_t *trial, uint64_t run)
     AUTO_FREE char *directory = mem_strdup(text_or(col_text(row, 4), "."));
     put_output_dir(trial, spec, row);
     stmt_end(row);
+    if (spec != NULL) {
+        put_model(&reader->db, trial, own, spec);
+    }
     if (spec == NULL || spec->command == NULL || spec->of_optuna || spec->space->open) {
         json_put_str(
             trial, "no_command",
@@ -326,7 +331,7 @@ void put_command(struct store_reader *reader, json_t *trial, uint64_t run)
     AUTO_FREE char *seed_tag = stmt_next(row) ? mem_strdup(col_text(row, 0)) : NULL;
     stmt_end(row);
     AUTO_FREE double *x = mem_alloc_array(spec->space->len + 1, sizeof *x);
-    struct err err = { 0 };
+    struct err err = {};
     if (point_from_json(spec->space, params, x, &err) != ERR_OK
         || put_line(trial, spec, x, directory, seed_tag, &err) != ERR_OK) {
         json_put(trial, "no_command", json_utf8(err.msg));

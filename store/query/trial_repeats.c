@@ -11,10 +11,8 @@
 /* A spread below this share of the value is the rounding error of a mean. */
 #define ROUNDING_SHARE 1e-12
 
-static void take_value(void *ctx, const char *name, double value, bool is_at_step)
+static void take_value(void *ctx, const char *, double value, bool)
 {
-    UNUSED(name);
-    UNUSED(is_at_step);
     *(double *)ctx = value;
 }
 
@@ -102,7 +100,7 @@ bool trials_hide_differences(struct db *db,
                              const struct columns *columns,
                              const size_t *rows)
 {
-    AUTO_VEC VEC(uint64_t) logged = { 0 };
+    AUTO_VEC VEC(uint64_t) logged = {};
     bool found = false;
     for (size_t i = 0; i < trials->len && !found; i++) {
         if (isfinite(trials->values[i]) && trials->inferred) {

@@ -5,6 +5,7 @@
 
 #include <sqlite3.h>
 
+#include "base/yaml.h"
 #include "store/access/access.h"
 #include "store/query/browse/browse.h"
 #include "store/query/logged/logged.h"
@@ -18,6 +19,7 @@ enum object_kind {
     OBJECT_MODEL,
     OBJECT_RUN,
     OBJECT_SWEEP,
+    OBJECT_EDITABLE_RUN,
     OBJECT_KIND_NR
 };
 
@@ -47,6 +49,9 @@ static bool may_read(struct checker *checker, int64_t id);
 static bool decide(const struct checker *checker, int64_t id)
 {
     const struct reader_caller *caller = checker->reader->caller;
+    if (checker->kind == OBJECT_EDITABLE_RUN) {
+        return reader_may_edit(checker->reader, (uint64_t)id);
+    }
     if (checker->kind == OBJECT_RUN || checker->kind == OBJECT_SWEEP) {
         enum sql_id sql = checker->kind == OBJECT_RUN ? SQL_EXPERIMENT_OF_RUN
                                                       : SQL_EXPERIMENT_OF_SWEEP;
@@ -79,9 +84,8 @@ static bool may_read(struct checker *checker, int64_t id)
     return cached->allowed;
 }
 
-static void sql_may_read(sqlite3_context *context, int len, sqlite3_value **values)
+static void sql_may_read(sqlite3_context *context, int, sqlite3_value **values)
 {
-    UNUSED(len);
     bool allowed =
         sqlite3_value_type(values[0]) == SQLITE_INTEGER
         && may_read(sqlite3_user_data(context), sqlite3_value_int64(values[0]));
@@ -95,6 +99,7 @@ static void restrict_reader(struct store_reader *reader)
         [OBJECT_MODEL] = "may_read_model",
         [OBJECT_RUN] = "may_read_run",
         [OBJECT_SWEEP] = "may_read_sweep",
+        [OBJECT_EDITABLE_RUN] = "may_edit_run",
     };
     struct db *db = &reader->db;
     reader->caller = mem_alloc(sizeof *reader->caller);
@@ -179,6 +184,50 @@ bool reader_may_control(struct store_reader *reader, uint64_t run)
                                                          .owner = col_text(row, 1) });
     stmt_end(row);
     return allowed;
+}
+
+bool reader_may_edit(struct store_reader *reader, uint64_t run)
+{
+    const struct reader_caller *caller = reader->caller;
+    if (caller == nullptr) {
+        return true;
+    }
+    const struct policy_target target = {
+        .scope = SCOPE_EXPERIMENT,
+        .id = stmt_i64(stmt_of(&reader->db, SQL_EXPERIMENT_OF_RUN, run), INT64_MIN)
+    };
+    return caller->policy != nullptr && target.id != INT64_MIN
+           && policy_may(caller->policy, &caller->who, MAY_EDIT, target);
+}
+
+static bool has_config(const char *text)
+{
+    AUTO_YAML struct yaml_node *root = nullptr;
+    return yaml_parse(text, strlen(text), "", &root, nullptr) != ERR_OK
+           || yaml_get(root, "config") != nullptr;
+}
+
+/* Hidden sweeps count too, because a reproduction shares a package but not its tag. */
+enum err_code store_package_is_withheld(struct store_reader *reader,
+                                        const char *name,
+                                        bool *withheld_out,
+                                        struct err *err)
+{
+    bool is_private = false;
+    bool holds_config = false;
+    bool controls = false;
+    bool edits = false;
+    struct stmt *row = stmt_use(&reader->db, SQL_PACKAGE_SWEEPS);
+    bind_text(row, name);
+    while (!controls && stmt_next(row)) {
+        controls = reader_may_control(reader, col_u64(row, 0));
+        edits = edits || reader_may_edit(reader, col_u64(row, 0));
+        holds_config = holds_config || has_config(col_text(row, 1));
+        is_private = is_private || col_i64(row, 2) != 0;
+    }
+    stmt_end(row);
+    *withheld_out = !controls && (is_private || (holds_config && !edits));
+    return db_end(&reader->db, err);
 }
 
 void reader_caller_destroy(struct reader_caller *caller)

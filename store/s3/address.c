@@ -3,6 +3,7 @@
 #include "store/s3/internal.h"
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 
 #define SCHEME "s3://"
 
@@ -19,7 +20,7 @@ static enum err_code check_bucket(struct str bucket, struct err *err)
                 : err_set(err, ERR_INVALID,
                           "'%.*s' is not a valid bucket name: expected 3 to 63 "
                           "letters, digits, dots and hyphens",
-                          (int)(bucket.len < 80 ? bucket.len : 80),
+                          (int)(MIN_OF(bucket.len, 80)),
                           bucket.len > 0 ? bucket.ptr : "");
 }
 

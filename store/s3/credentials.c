@@ -147,7 +147,7 @@ static enum err_code from_process(struct aws_credentials *credentials,
     AUTO_STRBUF struct strbuf output = STRBUF_INIT(PROCESS_BYTES_MAX);
     const char *line = aws_profile_get(profile, "credential_process");
     bool cached = str_eq_c(str_from(credentials->process), line);
-    struct err own = { 0 };
+    struct err own = {};
     if (cached && clock_wall().ms < credentials->renew_at.ms) {
         return ERR_OK;
     }

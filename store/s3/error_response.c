@@ -2,6 +2,8 @@
 /* error_response.c – maps S3 error responses to error codes and messages. */
 #include "store/s3/internal.h"
 
+#include "base/minmax.h"
+
 #define QUOTE_BYTES_MAX 120
 
 /* The value that replaces %s in a message. */
@@ -124,11 +126,10 @@ enum err_code bucket_explain_error(const struct bucket_error_response *response,
                        response->endpoint);
     }
     struct str message = bucket_element(response->body, "Message");
-    return err_set(err, by_status(response->status),
-                   "'%s' returned HTTP %ld%s%.*s%s%.*s", response->endpoint,
-                   response->status, code.len > 0 ? ": " : "",
-                   (int)(code.len < QUOTE_BYTES_MAX ? code.len : QUOTE_BYTES_MAX),
-                   code.len > 0 ? code.ptr : "", message.len > 0 ? ": " : "",
-                   (int)(message.len < QUOTE_BYTES_MAX ? message.len : QUOTE_BYTES_MAX),
-                   message.len > 0 ? message.ptr : "");
+    return err_set(
+        err, by_status(response->status), "'%s' returned HTTP %ld%s%.*s%s%.*s",
+        response->endpoint, response->status, code.len > 0 ? ": " : "",
+        (int)(MIN_OF(code.len, QUOTE_BYTES_MAX)), code.len > 0 ? code.ptr : "",
+        message.len > 0 ? ": " : "", (int)(MIN_OF(message.len, QUOTE_BYTES_MAX)),
+        message.len > 0 ? message.ptr : "");
 }

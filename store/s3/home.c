@@ -13,11 +13,9 @@
 /* Size of one download request. */
 #define CHUNK_BYTES ((size_t)8 * 1024 * 1024)
 
-static void count_file(void *ctx, const char *hex, const struct offloaded *offloaded)
+static void count_file(void *ctx, const char *, const struct offloaded *)
 {
     size_t *files = ctx;
-    UNUSED(hex);
-    UNUSED(offloaded);
     (*files)++;
 }
 
@@ -160,7 +158,7 @@ enum err_code bucket_check_file(void *checker, const char *hash)
 {
     struct bucket_checker *self = checker;
     struct mono began = clock_mono();
-    struct err err = { 0 };
+    struct err err = {};
     if (self->left_ms <= 0 || self->failure.code != ERR_OK) {
         return ERR_TIMEOUT;
     }
@@ -174,7 +172,7 @@ enum err_code bucket_check_file(void *checker, const char *hash)
 
 void bucket_check_server(struct bucket_checker *checker, const char *home_id)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (checker->source.bucket != NULL || checker->failure.code != ERR_OK) {
         return;
     }
@@ -191,11 +189,10 @@ struct downloads {
     VEC(struct blob_hash) files;
 };
 
-static void collect_file(void *ctx, const char *hex, const struct offloaded *offloaded)
+static void collect_file(void *ctx, const char *hex, const struct offloaded *)
 {
     struct downloads *downloads = ctx;
     struct blob_hash hash;
-    UNUSED(offloaded);
     if (blob_hash_parse(str_from(hex), &hash)) {
         vec_push(&downloads->files, hash);
     }
@@ -243,7 +240,7 @@ static enum err_code try_remove(struct bucket *bucket,
                                 struct err *rejection,
                                 struct err *err)
 {
-    struct err own = { 0 };
+    struct err own = {};
     enum err_code code = bucket_remove(bucket, folder, name, &own);
     if (bucket_is_rejection(code)) {
         *rejection = own;
@@ -258,7 +255,7 @@ enum err_code bucket_leave(const char *home,
                            struct err *rejection,
                            struct err *err)
 {
-    struct downloads downloads = { .files = { 0 } };
+    struct downloads downloads = { .files = {} };
     struct bucket_source source = { .home = home };
     size_t failed = 0;
     enum err_code code = uploader_clear(home, home_id, rejection, err);

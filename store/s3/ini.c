@@ -3,6 +3,7 @@
 #include "store/s3/internal.h"
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 
 /* Its keys are defaults for all other sections. */
 #define DEFAULTS "DEFAULT"
@@ -42,7 +43,7 @@ static const char *take_pair(struct parser *parser, struct str line)
 {
     size_t equals = str_chr(line, '=');
     size_t colon = str_chr(line, ':');
-    size_t at = equals < colon ? equals : colon;
+    size_t at = MIN_OF(equals, colon);
     if (parser->section == NULL) {
         return "expected [SECTION]";
     }

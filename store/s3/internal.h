@@ -28,7 +28,7 @@ struct bucket_access {
 enum err_code bucket_access_read(const struct aws_profile *profile,
                                  const char *server,
                                  struct bucket_access *out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 void bucket_access_fini(struct bucket_access *access);
 #define AUTO_BUCKET_ACCESS CLEANUP(bucket_access_fini)
 
@@ -47,9 +47,8 @@ struct bucket_address {
 };
 
 /* ERR_INVALID if the address is malformed. */
-enum err_code bucket_address_parse(const char *text,
-                                   struct bucket_address *out,
-                                   struct err *err) MUST_USE;
+enum err_code
+bucket_address_parse(const char *text, struct bucket_address *out, struct err *err);
 void bucket_address_fini(struct bucket_address *address);
 #define AUTO_BUCKET_ADDRESS CLEANUP(bucket_address_fini)
 /* The canonical form of the address (mem_free). */
@@ -87,11 +86,11 @@ struct bucket_parts {
 enum err_code bucket_hash_parts(const struct bucket *bucket,
                                 const struct bucket_file *file,
                                 struct bucket_parts *out,
-                                struct err *err) MUST_USE;
+                                struct err *err);
 enum err_code bucket_put_parts(struct bucket *bucket,
                                const struct bucket_file *file,
                                const struct bucket_parts *parts,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 
 /* ---- credentials.c: finds credentials in the order of the AWS tools: environment
  * variables, the credentials file, credential_process, the config file. They are never
@@ -112,7 +111,7 @@ struct aws_credentials {
  * source is not supported; the message names it. */
 enum err_code aws_credentials_update(struct aws_credentials *credentials,
                                      const struct aws_profile *profile,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 /* Leaves it zeroed. */
 void aws_credentials_fini(struct aws_credentials *credentials);
 
@@ -136,7 +135,7 @@ enum err_code bucket_explain_error(const struct bucket_error_response *response,
 /* Gives {section: {key: value}}, in the file's order, with keys in lower case. The
  * lines of a value are joined with '\n'. ERR_INVALID: the message has the line's number
  * but not its text, which may be a secret. */
-enum err_code ini_parse(struct str text, json_t **out, struct err *err) MUST_USE;
+enum err_code ini_parse(struct str text, json_t **out, struct err *err);
 
 /* The value of `key` in a value that consists of indented `key = value` lines; empty if
  * there is none. Borrowed from `value`, which may be NULL. */
@@ -159,7 +158,7 @@ struct aws_profile {
 
 /* Missing files are no error. ERR_DENIED: a file has wrong syntax, or a profile or
  * section that was asked for does not exist. */
-enum err_code aws_profile_read(struct aws_profile *out, struct err *err) MUST_USE;
+enum err_code aws_profile_read(struct aws_profile *out, struct err *err);
 void aws_profile_fini(struct aws_profile *profile);
 #define AUTO_AWS_PROFILE CLEANUP(aws_profile_fini)
 

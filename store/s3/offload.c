@@ -113,7 +113,7 @@ void offload_rest(const char *home, bool quiet, warn_fn *warn)
     struct uploader_pending all = { .files = 0 };
     struct offload_sums sums = { .files = 0 };
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     char size[NUM_TEXT_SIZE];
     if (address != NULL) {
         all = uploader_pending(home, UPLOADER_SHARDS);

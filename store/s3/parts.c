@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 #include "store/s3/internal.h"
 
@@ -176,8 +177,7 @@ static enum err_code send_part(struct bucket *bucket,
                                       .hash = parts->hashes[upload->len].hex,
                                       .fd = file->fd,
                                       .offset = from,
-                                      .len =
-                                          left < parts->bytes ? left : parts->bytes };
+                                      .len = MIN_OF(left, parts->bytes) };
     enum err_code code = bucket_send(bucket->connection, &request, err);
     if (code == ERR_OK && request.etag[0] == '\0') {
         code = err_set(err, ERR_INVALID,

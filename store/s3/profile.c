@@ -46,7 +46,7 @@ static char *file_path(const char *variable, const char *usual)
 static enum err_code read_sections(const char *path, json_t **out, struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
-    struct err own = { 0 };
+    struct err own = {};
     if (fsx_read_text(path, &text, NULL) != ERR_OK) {
         return ERR_OK;
     }

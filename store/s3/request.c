@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/libcurl.h"
 #include "store/s3/internal.h"
@@ -34,7 +35,6 @@
 #define REGION_SIZE     64
 
 struct bucket_connection {
-    struct libcurl lib;
     CURL *curl;
     char *bucket, *server;
     const atomic_bool *stop;
@@ -64,25 +64,23 @@ enum err_code bucket_connection_open(const char *bucket,
                                      struct bucket_connection **out,
                                      struct err *err)
 {
-    struct libcurl lib;
-    enum err_code code = libcurl_load(&lib, err);
+    enum err_code code = lazy_load(LAZY_CURL, err);
     if (code != ERR_OK) {
         return code;
     }
-    const curl_version_info_data *version = lib.version(CURLVERSION_NOW);
+    const curl_version_info_data *version = curl_version_info(CURLVERSION_NOW);
     if (version->version_num < VERSION_MIN) {
         return err_set(err, ERR_INVALID,
                        "libcurl %s cannot sign S3 requests: install 7.87 or newer, or "
                        "use winnow's portable archive, which includes it",
                        version->version);
     }
-    CURL *curl = lib.init();
+    CURL *curl = curl_easy_init();
     if (curl == NULL) {
         return err_set(err, ERR_INVALID, "cannot initialise libcurl");
     }
     struct bucket_connection *connection = mem_alloc(sizeof *connection);
-    *connection = (struct bucket_connection){ .lib = lib,
-                                              .curl = curl,
+    *connection = (struct bucket_connection){ .curl = curl,
                                               .bucket = mem_strdup(bucket),
                                               .server = mem_strdup(server),
                                               .stop = stop };
@@ -93,7 +91,7 @@ enum err_code bucket_connection_open(const char *bucket,
 void bucket_connection_close(struct bucket_connection *connection)
 {
     if (connection != NULL) {
-        connection->lib.cleanup(connection->curl);
+        curl_easy_cleanup(connection->curl);
         aws_credentials_fini(&connection->credentials);
         mem_free(connection->bucket);
         mem_free(connection->server);
@@ -159,7 +157,7 @@ static size_t on_write(char *bytes, size_t size, size_t len, void *ctx)
     struct exchange *exchange = ctx;
     struct bucket_connection *connection = exchange->connection;
     long status = 0;
-    connection->lib.get(connection->curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(connection->curl, CURLINFO_RESPONSE_CODE, &status);
     if (status >= 300) {
         strbuf_add(&exchange->error_body, bytes, size * len); /* as much as fits */
     } else if (exchange->request->response != NULL) {
@@ -197,17 +195,12 @@ static size_t on_header(char *bytes, size_t size, size_t len, void *ctx)
 }
 
 /* Called at least once a second, also while connecting. */
-static int on_progress(void *ctx,
-                       curl_off_t to_receive,
-                       curl_off_t received,
-                       curl_off_t to_send,
-                       curl_off_t sent)
+static int
+on_progress(void *ctx, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent)
 {
     struct exchange *exchange = ctx;
     const struct bucket_connection *connection = exchange->connection;
     struct mono now = clock_mono();
-    UNUSED(to_receive);
-    UNUSED(to_send);
     if (received + sent != exchange->moved) {
         exchange->moved = received + sent;
         exchange->moved_at = now;
@@ -229,29 +222,28 @@ static int on_progress(void *ctx,
 static void set_callbacks(struct exchange *exchange)
 {
     const struct bucket_connection *connection = exchange->connection;
-    connection->lib.set(connection->curl, CURLOPT_WRITEFUNCTION, on_write);
-    connection->lib.set(connection->curl, CURLOPT_WRITEDATA, exchange);
-    connection->lib.set(connection->curl, CURLOPT_HEADERFUNCTION, on_header);
-    connection->lib.set(connection->curl, CURLOPT_HEADERDATA, exchange);
-    connection->lib.set(connection->curl, CURLOPT_READFUNCTION, on_read);
-    connection->lib.set(connection->curl, CURLOPT_READDATA, exchange);
-    connection->lib.set(connection->curl, CURLOPT_SEEKFUNCTION, on_seek);
-    connection->lib.set(connection->curl, CURLOPT_SEEKDATA, exchange);
-    connection->lib.set(connection->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
-    connection->lib.set(connection->curl, CURLOPT_XFERINFODATA, exchange);
-    connection->lib.set(connection->curl, CURLOPT_NOPROGRESS, 0L);
+    curl_easy_setopt(connection->curl, CURLOPT_WRITEFUNCTION, on_write);
+    curl_easy_setopt(connection->curl, CURLOPT_WRITEDATA, exchange);
+    curl_easy_setopt(connection->curl, CURLOPT_HEADERFUNCTION, on_header);
+    curl_easy_setopt(connection->curl, CURLOPT_HEADERDATA, exchange);
+    curl_easy_setopt(connection->curl, CURLOPT_READFUNCTION, on_read);
+    curl_easy_setopt(connection->curl, CURLOPT_READDATA, exchange);
+    curl_easy_setopt(connection->curl, CURLOPT_SEEKFUNCTION, on_seek);
+    curl_easy_setopt(connection->curl, CURLOPT_SEEKDATA, exchange);
+    curl_easy_setopt(connection->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
+    curl_easy_setopt(connection->curl, CURLOPT_XFERINFODATA, exchange);
+    curl_easy_setopt(connection->curl, CURLOPT_NOPROGRESS, 0L);
 }
 
 static void set_access(const struct bucket_connection *connection,
                        const struct bucket_access *access)
 {
     AUTO_FREE char *sign = mem_printf("aws:amz:%s:s3", access->region);
-    connection->lib.set(connection->curl, CURLOPT_AWS_SIGV4, sign);
-    connection->lib.set(connection->curl, CURLOPT_USERNAME,
-                        connection->credentials.key);
-    connection->lib.set(connection->curl, CURLOPT_PASSWORD,
-                        connection->credentials.secret);
-    (void)libcurl_prepare(&connection->lib, connection->curl, access->authorities);
+    curl_easy_setopt(connection->curl, CURLOPT_AWS_SIGV4, sign);
+    curl_easy_setopt(connection->curl, CURLOPT_USERNAME, connection->credentials.key);
+    curl_easy_setopt(connection->curl, CURLOPT_PASSWORD,
+                     connection->credentials.secret);
+    (void)libcurl_prepare(connection->curl, access->authorities);
 }
 
 static void set_body(const struct bucket_connection *connection,
@@ -259,16 +251,16 @@ static void set_body(const struct bucket_connection *connection,
 {
     /* Also without a body: some servers require Content-Length then. */
     if (strcmp(request->method, "GET") != 0) {
-        connection->lib.set(connection->curl, CURLOPT_UPLOAD, 1L);
-        connection->lib.set(connection->curl, CURLOPT_INFILESIZE_LARGE,
-                            (curl_off_t)request->len);
+        curl_easy_setopt(connection->curl, CURLOPT_UPLOAD, 1L);
+        curl_easy_setopt(connection->curl, CURLOPT_INFILESIZE_LARGE,
+                         (curl_off_t)request->len);
     }
-    connection->lib.set(connection->curl, CURLOPT_CUSTOMREQUEST, request->method);
+    curl_easy_setopt(connection->curl, CURLOPT_CUSTOMREQUEST, request->method);
     if (request->limit > 0) {
         AUTO_FREE char *range =
             mem_printf("%llu-%llu", (unsigned long long)request->from,
                        (unsigned long long)(request->from + request->limit - 1));
-        connection->lib.set(connection->curl, CURLOPT_RANGE, range);
+        curl_easy_setopt(connection->curl, CURLOPT_RANGE, range);
     }
 }
 
@@ -278,9 +270,8 @@ static enum err_code explain(const struct exchange *exchange,
                              const char *message,
                              struct err *err)
 {
-    const struct bucket_connection *connection = exchange->connection;
     const char *endpoint = exchange->endpoint;
-    const char *text = message[0] != '\0' ? message : connection->lib.words(done);
+    const char *text = message[0] != '\0' ? message : curl_easy_strerror(done);
     if (done == CURLE_ABORTED_BY_CALLBACK && exchange->errnum != 0) {
         return err_set_errno(err, exchange->errnum, "cannot read the file");
     }
@@ -313,11 +304,11 @@ static struct curl_slist *headers_of(const struct bucket_connection *connection,
     AUTO_FREE char *hash =
         mem_printf("x-amz-content-sha256: %s",
                    request->hash != NULL ? request->hash : BUCKET_HASH_EMPTY);
-    struct curl_slist *headers = connection->lib.append(NULL, hash);
+    struct curl_slist *headers = curl_slist_append(NULL, hash);
     if (connection->credentials.token != NULL) {
         AUTO_FREE char *token =
             mem_printf("x-amz-security-token: %s", connection->credentials.token);
-        headers = connection->lib.append(headers, token);
+        headers = curl_slist_append(headers, token);
     }
     return headers;
 }
@@ -335,7 +326,7 @@ static CURLcode perform_quietly(const struct bucket_connection *connection)
     sigpending(&pending);
     bool was_pending = sigismember(&pending, SIGPIPE) == 1;
     pthread_sigmask(SIG_BLOCK, &pipes, &before);
-    CURLcode done = connection->lib.perform(connection->curl);
+    CURLcode done = curl_easy_perform(connection->curl);
     if (!was_pending) {
         IGNORE_ERR(sigtimedwait(&pipes, NULL, &now), "there is none as a rule");
     }
@@ -382,16 +373,16 @@ perform(struct exchange *exchange, const struct bucket_access *access, struct er
     struct curl_slist *headers = headers_of(connection, request);
     exchange->endpoint = access->endpoint != NULL ? access->endpoint : base;
     exchange->moved_at = clock_mono();
-    connection->lib.reset(connection->curl);
-    connection->lib.set(connection->curl, CURLOPT_URL, url);
-    connection->lib.set(connection->curl, CURLOPT_HTTPHEADER, headers);
-    connection->lib.set(connection->curl, CURLOPT_ERRORBUFFER, message);
+    curl_easy_reset(connection->curl);
+    curl_easy_setopt(connection->curl, CURLOPT_URL, url);
+    curl_easy_setopt(connection->curl, CURLOPT_HTTPHEADER, headers);
+    curl_easy_setopt(connection->curl, CURLOPT_ERRORBUFFER, message);
     set_callbacks(exchange);
     set_access(connection, access);
     set_body(connection, request);
     CURLcode done = perform_quietly(connection);
-    connection->lib.get(connection->curl, CURLINFO_RESPONSE_CODE, &status);
-    connection->lib.free_list(headers);
+    curl_easy_getinfo(connection->curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_slist_free_all(headers);
     /* It may refuse a body and close before it has it all. */
     return done != CURLE_OK && (status < 300 || exchange->error_body.len == 0)
                ? explain(exchange, done, message, err)
@@ -478,8 +469,7 @@ static bool prepare_retry(struct bucket_connection *connection,
         return false;
     }
     pause_before_retry(connection, attempts->pause_ms);
-    attempts->pause_ms =
-        2 * attempts->pause_ms < RETRY_MS_MAX ? 2 * attempts->pause_ms : RETRY_MS_MAX;
+    attempts->pause_ms = MIN_OF(2 * attempts->pause_ms, RETRY_MS_MAX);
     return true;
 }
 

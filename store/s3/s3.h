@@ -45,7 +45,7 @@ enum err_code bucket_connection_open(const char *bucket,
                                      const char *server,
                                      const atomic_bool *stop,
                                      struct bucket_connection **out,
-                                     struct err *err) MUST_USE;
+                                     struct err *err);
 /* NULL is fine. */
 void bucket_connection_close(struct bucket_connection *connection);
 
@@ -67,7 +67,7 @@ void bucket_connection_on_stall(struct bucket_connection *connection,
  *   ERR_INVALID   anything else: no such bucket, another region, … */
 enum err_code bucket_send(struct bucket_connection *connection,
                           struct bucket_request *request,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* The text of the first XML element of that name; empty if there is none. */
 struct str bucket_element(struct str xml, const char *name);
@@ -85,7 +85,7 @@ enum err_code bucket_open(const char *address,
                           const char *server,
                           const atomic_bool *stop,
                           struct bucket **out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* NULL is fine. */
 void bucket_close(struct bucket *bucket);
 /* See bucket_connection_on_stall. */
@@ -94,13 +94,12 @@ void bucket_on_stall(struct bucket *bucket, bucket_stall_fn fn, void *ctx);
 /* An object that identifies the home. */
 #define BUCKET_ABOUT "about.txt"
 /* ERR_NOTFOUND: the home has no directory in the bucket. */
-enum err_code
-bucket_find(struct bucket *bucket, const char *folder, struct err *err) MUST_USE;
+enum err_code bucket_find(struct bucket *bucket, const char *folder, struct err *err);
 /* Writes BUCKET_ABOUT and reads it back, to find configuration errors early. */
 enum err_code bucket_probe(struct bucket *bucket,
                            const char *folder,
                            const char *home,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* A local file; `hash` is the SHA-256 of its content as 64 digits. */
 struct bucket_file {
@@ -114,13 +113,11 @@ struct bucket_file {
 };
 /* Checks the file against its hash (ERR_CORRUPT) and uploads it. Each request has the
  * hash of its body, so that the server can check what arrives. */
-enum err_code bucket_put(struct bucket *bucket,
-                         const struct bucket_file *file,
-                         struct err *err) MUST_USE;
+enum err_code
+bucket_put(struct bucket *bucket, const struct bucket_file *file, struct err *err);
 /* Aborts an unfinished bucket_put and removes its journal. */
-enum err_code bucket_abort_upload(struct bucket *bucket,
-                                  const char *journal,
-                                  struct err *err) MUST_USE;
+enum err_code
+bucket_abort_upload(struct bucket *bucket, const char *journal, struct err *err);
 
 /* Appends `limit` bytes from `offset` on; all of them must be there. */
 enum err_code bucket_read(struct bucket *bucket,
@@ -128,7 +125,7 @@ enum err_code bucket_read(struct bucket *bucket,
                           uint64_t offset,
                           size_t limit,
                           struct strbuf *out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 /* Whether the server rejected the request itself, so that retrying soon will not
  * help. */
 bool bucket_is_rejection(enum err_code code);
@@ -136,7 +133,7 @@ bool bucket_is_rejection(enum err_code code);
 enum err_code bucket_remove(struct bucket *bucket,
                             const char *folder,
                             const char *hash,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* ---- home.c: configures a home's bucket and reads files from it. Blocking. */
 
@@ -144,7 +141,7 @@ enum err_code bucket_remove(struct bucket *bucket,
 enum err_code bucket_of_home(const char *home,
                              const atomic_bool *stop,
                              struct bucket **out,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* Sets the home's bucket to `address` on the configured server; home_id is its
  * folder there. An unchanged address is accepted without a request, so that a
@@ -154,7 +151,7 @@ enum err_code bucket_of_home(const char *home,
 enum err_code bucket_choose(const char *home,
                             const char *home_id,
                             const char *address,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* Reads a home's offloaded files. */
 struct bucket_source {
@@ -172,7 +169,7 @@ struct bucket_range {
 enum err_code bucket_fetch(struct bucket_source *source,
                            const struct bucket_range *range,
                            struct strbuf *out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* Checks files in a home's bucket until the time is up or the server fails. */
 struct bucket_checker {
@@ -183,7 +180,7 @@ struct bucket_checker {
 /* ERR_NOTFOUND: the object is gone. ERR_CORRUPT: it has other bytes; of a large one
  * only the length is checked. Any other error: it was not checked. `checker` is a
  * struct bucket_checker. */
-enum err_code bucket_check_file(void *checker, const char *hash) MUST_USE;
+enum err_code bucket_check_file(void *checker, const char *hash);
 
 /* Unless a file was checked, sends one request to see whether the server can be read;
  * checker->failure says why not. */
@@ -204,7 +201,7 @@ enum err_code bucket_leave(const char *home,
                            const char *home_id,
                            const struct bucket_progress *progress,
                            struct err *rejection,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* ---- last_error.c: the last upload error, kept in HOME/bucket/trouble for `winnow
  * doctor` and `winnow offload`. Best effort. */
@@ -227,7 +224,7 @@ enum err_code offload_files(const char *home,
                             bool quiet,
                             warn_fn *warn,
                             struct offload_sums *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* The same for a command that has just released the home. Does nothing without a bucket
  * or pending files. Files that fail stay pending, with a warning. */
@@ -265,7 +262,7 @@ struct uploader {
 
 /* Uploads the files that are there now, then deletes unused objects. An error that
  * concerns one file or a deletion is returned, but does not hold up the other files. */
-enum err_code uploader_pass(struct uploader *uploader, struct err *err) MUST_USE;
+enum err_code uploader_pass(struct uploader *uploader, struct err *err);
 void uploader_fini(struct uploader *uploader);
 
 /* For a home that leaves its bucket: deletes unused objects and unfinished uploads.
@@ -273,7 +270,7 @@ void uploader_fini(struct uploader *uploader);
 enum err_code uploader_clear(const char *home,
                              const char *folder,
                              struct err *rejection,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 
 /* Number and size of the pending files of a shard, or of all with UPLOADER_SHARDS. */
 struct uploader_pending {

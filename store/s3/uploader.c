@@ -78,9 +78,9 @@ static char *folder_path(const char *home, unsigned i)
 
 struct uploader_pending uploader_pending(const char *home, unsigned shard)
 {
-    struct uploader_pending waiting = { 0 };
+    struct uploader_pending waiting = {};
     for (unsigned i = 0; i < 256; i++) {
-        AUTO_NAMES struct names names = { .items = { 0 } };
+        AUTO_NAMES struct names names = { .items = {} };
         AUTO_FREE char *folder = folder_path(home, i);
         if (is_in_shard(shard, &digits[i / 16])) {
             list_folder(folder, &names);
@@ -141,7 +141,7 @@ static enum err_code remove_local_copy(const struct uploader *uploader,
                                        uint64_t size)
 {
     struct offloaded offloaded = { .size = size };
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FD int lock = offloaded_lock(uploader->home);
     if (lock < 0) {
         return ERR_IO;
@@ -175,7 +175,7 @@ static enum err_code move_file(struct uploader *uploader,
         if (errno == ENOENT) {
             return ERR_OK;
         }
-        err_set_errno(err, errno, "cannot open '%s'", path);
+        (void)err_set_errno(err, errno, "cannot open '%s'", path);
         return ERR_IO; /* ERR_DENIED would mean the server's refusal */
     }
     const struct bucket_file file = { .folder = uploader->folder,
@@ -276,7 +276,7 @@ static enum err_code remove_unused(struct uploader *uploader, struct err *err)
 /* Aborts the multipart uploads of deleted files; with `all`, of all files. */
 static enum err_code drop_parts(struct uploader *uploader, bool all, struct err *err)
 {
-    AUTO_NAMES struct names names = { .items = { 0 } };
+    AUTO_NAMES struct names names = { .items = {} };
     AUTO_FREE char *folder = mem_printf("%s/bucket/parts", uploader->home);
     AUTO_FREE char *artifacts = fsx_path_join(uploader->home, "artifacts");
     enum err_code code = ERR_OK;
@@ -304,7 +304,7 @@ enum err_code uploader_clear(const char *home,
     struct uploader uploader = { .home = home,
                                  .folder = folder,
                                  .shard = UPLOADER_SHARDS };
-    struct err own = { 0 };
+    struct err own = {};
     enum err_code code = remove_unused(&uploader, &own);
     code = code == ERR_OK ? drop_parts(&uploader, true, &own) : code;
     *rejection = uploader.rejection;
@@ -325,7 +325,7 @@ upload_all(struct uploader *uploader, struct err *skipped, struct err *err)
 {
     enum err_code code = ERR_OK;
     for (unsigned i = 0; i < 256 && code == ERR_OK; i++) {
-        AUTO_NAMES struct names names = { .items = { 0 } };
+        AUTO_NAMES struct names names = { .items = {} };
         AUTO_FREE char *folder = folder_path(uploader->home, i);
         if (is_in_own_shard(uploader, &digits[i / 16])) {
             list_folder(folder, &names);
@@ -335,7 +335,8 @@ upload_all(struct uploader *uploader, struct err *skipped, struct err *err)
                        ? err_set(err, ERR_CLOSED, "the upload was cancelled")
                        : move_file(uploader, folder, names.items.ptr[k], err);
             if (concerns_one_file(code)) {
-                err_set(skipped, code, "%.12s…: %s", names.items.ptr[k], err->msg);
+                (void)err_set(skipped, code, "%.12s…: %s", names.items.ptr[k],
+                              err->msg);
                 code = ERR_OK;
             }
         }
@@ -365,8 +366,8 @@ static enum err_code delete_unused(struct uploader *uploader, struct err *err)
 
 enum err_code uploader_pass(struct uploader *uploader, struct err *err)
 {
-    struct err skipped = { 0 };
-    struct err own = { 0 };
+    struct err skipped = {};
+    struct err own = {};
     AUTO_FREE char *parts = mem_printf("%s/bucket/parts", uploader->home);
     uploader->files = 0;
     uploader->bytes = 0;

@@ -33,8 +33,8 @@ require_sweep_owner(const struct db_caller *by, uint64_t sweep, const char *what
 /* A check moves aliases, with its caller's rights, on the word of these files. */
 static void check_upload(const struct db_caller *by, const char *holder)
 {
-    struct track_run run = run_id_is_valid(holder) ? track_find_run(by->db, holder)
-                                                   : (struct track_run){ 0 };
+    struct track_run run =
+        run_id_is_valid(holder) ? track_find_run(by->db, holder) : (struct track_run){};
     if (run.run == 0 || run.kind != RUN_TRIAL) {
         return;
     }

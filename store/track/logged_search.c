@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "store/track/search.h"
 #include "store/track/track.h"
 
@@ -283,7 +284,7 @@ static void answer(struct search_models *s, const struct search_rows *rows)
 {
     struct strbuf *out = s->t->out;
     size_t len = rows->items.len;
-    size_t shown = len < (size_t)s->max ? len : (size_t)s->max;
+    size_t shown = MIN_OF(len, (size_t)s->max);
     strbuf_addc(out, '{');
     for (size_t i = 0; i < shown; i++) {
         strbuf_adds(out, i == 0 ? "\"models\": [" : ", ");

@@ -34,7 +34,7 @@ enum model_stage stage_parse(struct track *t, const char *text)
 
 struct registry_model registry_find(struct db *db, const char *name)
 {
-    struct registry_model model = { 0 };
+    struct registry_model model = {};
     struct stmt *row = stmt_use(db, SQL_MODEL_BY_NAME);
     bind_text(row, name);
     if (stmt_next(row)) {

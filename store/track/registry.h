@@ -99,7 +99,7 @@ enum err_code protection_check(const struct track *t,
                                const struct policy *policy,
                                const json_t *protection,
                                int64_t model,
-                               struct err *err) MUST_USE;
+                               struct err *err);
 /* Fails unless the caller may give, move and remove the target. */
 void protection_guard(struct track *t, int64_t model, const char *target);
 /* The same for all that a version has; 0: for all protections of the model. */

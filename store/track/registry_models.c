@@ -71,10 +71,10 @@ static void rename_model(struct track *t)
         if (predecessor != model.id && db_ok(t->db)) {
             protections_guard(t, predecessor, 0);
             if (t->db->failure.code == ERR_DENIED) {
-                err_set(&t->db->failure, ERR_DENIED,
-                        "'%.100s' was the name of a protected model: only its "
-                        "approvers may rename another model to it",
-                        name);
+                (void)err_set(&t->db->failure, ERR_DENIED,
+                              "'%.100s' was the name of a protected model: only its "
+                              "approvers may rename another model to it",
+                              name);
             }
             protections_inherit(t, model.id, predecessor);
         }

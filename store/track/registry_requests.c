@@ -56,7 +56,7 @@ static struct request request_newest(struct track *t, const struct assignment *w
         registry_stmt(t->db, SQL_REQUEST_NEWEST, wanted->model, wanted->version);
     bind_text(row, wanted->target);
     struct request self =
-        stmt_next(row) ? request_of_row(row, policy) : (struct request){ 0 };
+        stmt_next(row) ? request_of_row(row, policy) : (struct request){};
     stmt_end(row);
     return self;
 }
@@ -95,7 +95,7 @@ static struct request last_decision(struct track *t, const struct assignment *wa
         }
         request_fini(&found);
     }
-    return (struct request){ 0 };
+    return (struct request){};
 }
 
 /* The newest request. A check (which sends `files`) is bound by a rejection of the same

@@ -37,7 +37,7 @@ bool require_target(const struct db_caller *by,
     if (policy_may(by->policy, by->who, action, target)) {
         return true;
     }
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *name = describe(by->db, target);
     enum err_code code = policy_check(by->policy, by->who, action, target, name, &err);
     if (code == ERR_NOTFOUND && target.scope != SCOPE_HOME) {

@@ -2,13 +2,15 @@
 /* run_set.c – sets of run keys. Does not know SQL. */
 #include "store/track/run_set.h"
 
+#include "base/minmax.h"
+
 void run_set_seal(struct run_set *set)
 {
     uint64_t first = UINT64_MAX;
     uint64_t last = 0;
     for (size_t i = 0; i < set->runs.len; i++) {
-        first = set->runs.ptr[i] < first ? set->runs.ptr[i] : first;
-        last = set->runs.ptr[i] > last ? set->runs.ptr[i] : last;
+        first = MIN_OF(set->runs.ptr[i], first);
+        last = MAX_OF(set->runs.ptr[i], last);
     }
     mem_free(set->slots);
     set->first = first;

@@ -81,7 +81,7 @@ enum err_code search_token_parse(const char *text,
                                  size_t values_len,
                                  uint64_t check,
                                  struct search_row *row_out,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 
 /* ---- the search: search.c ---- */
 

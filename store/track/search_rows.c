@@ -15,6 +15,7 @@
 #include "base/ascii.h"
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "store/blob.h"
 
 /* A token's bytes: a few texts of TAG_VALUE_BYTES_MAX. */
@@ -88,8 +89,8 @@ static void sort(const struct filter_order *order, struct search_row *rows, size
     struct search_row *to = other;
     for (size_t width = 1; width < len; width *= 2) {
         for (size_t at = 0; at < len; at += 2 * width) {
-            size_t middle = at + width < len ? at + width : len;
-            size_t end = at + 2 * width < len ? at + 2 * width : len;
+            size_t middle = MIN_OF(at + width, len);
+            size_t end = MIN_OF(at + 2 * width, len);
             size_t i = at;
             size_t k = middle;
             for (size_t out = at; out < end; out++) {

@@ -8,6 +8,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "core/tracking/tracking.h"
 
 /* Steps of SQLite that an index scan may take for each run of the set. */
@@ -226,10 +227,9 @@ static void column_keep(struct search_column *column, const bool *keep)
 
 /* ---- filtering ---- */
 
-static void on_match(void *ctx, size_t position, struct stmt *row)
+static void on_match(void *ctx, size_t position, struct stmt *)
 {
     bool *marks = ctx;
-    UNUSED(row);
     marks[position] = true;
 }
 
@@ -412,7 +412,7 @@ void search_set_page(struct db *db,
     struct candidates candidates = { .order = &search->order,
                                      .set = set,
                                      .offset = offset,
-                                     .limit = rest < search->max ? rest : search->max };
+                                     .limit = MIN_OF(rest, search->max) };
     for (size_t i = 0; i < search->order.keys.len; i++) {
         const struct filter_key *key = &search->order.keys.ptr[i].key;
         struct search_column column = search_set_column(db, search, set, key);

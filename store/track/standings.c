@@ -5,6 +5,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "core/spec/population.h"
 #include "core/states.h"
 
 /* ---- confirmed trials ---- */
@@ -19,9 +20,9 @@ uint32_t sweep_rules_read(struct db *db, uint64_t sweep_run)
 
 confirmed_list confirmed_read(struct db *db, uint64_t sweep_run)
 {
-    confirmed_list all = { 0 };
+    confirmed_list all = {};
     if (stmt_u64(stmt_of(db, SQL_REPEATED_ANY, sweep_run)) == 0
-        || sweep_rules_read(db, sweep_run) < CONFIRMED_RULES) {
+        || !rules_rank_by_repeats(sweep_rules_read(db, sweep_run))) {
         return all;
     }
     struct stmt *row = stmt_of(db, SQL_RENDER_BEST_GOAL, sweep_run);
@@ -68,7 +69,7 @@ const struct confirmed *confirmed_find(const confirmed_list *all, uint32_t numbe
 struct map_u64
 lost_runs_read(struct db *db, uint64_t sweep_run, const confirmed_list *confirmed)
 {
-    struct map_u64 lost = { 0 };
+    struct map_u64 lost = {};
     struct stmt *row = stmt_of(db, SQL_FAILED_REPEATS, sweep_run);
     while (stmt_next(row)) {
         if (confirmed_find(confirmed, col_u32(row, 0)) == NULL) {
@@ -76,6 +77,26 @@ lost_runs_read(struct db *db, uint64_t sweep_run, const confirmed_list *confirme
         }
     }
     return lost;
+}
+
+/* ---- populations ---- */
+
+struct map_u64 replaced_members_read(struct db *db,
+                                     uint64_t sweep_run,
+                                     const struct objective *objective)
+{
+    struct map_u64 replaced = {};
+    if (objective_keeps_best(objective)
+        && !rules_rank_only_members(sweep_rules_read(db, sweep_run))) {
+        return replaced;
+    }
+    struct stmt *row = stmt_of(db, SQL_REPLACED_MEMBERS, sweep_run);
+    bind_i64(row, TRIAL_PRUNED);
+    bind_i64(row, PHASE_STANDBY);
+    while (stmt_next(row)) {
+        map_u64_set(&replaced, col_u32(row, 0), map_number(1));
+    }
+    return replaced;
 }
 
 /* ---- the order ---- */
@@ -90,6 +111,7 @@ struct standings standings_begin(const struct objective *objective, size_t count
 struct standings standings_begin_sweep(struct db *db, uint64_t sweep_run, size_t count)
 {
     struct objective objective = { .goal = GOAL_MIN };
+    bool has_population = false;
     struct stmt *row = stmt_of(db, SQL_RENDER_BEST_GOAL, sweep_run);
     if (stmt_next(row)) {
         const char *text = text_or(col_text(row, 1), "");
@@ -97,28 +119,53 @@ struct standings standings_begin_sweep(struct db *db, uint64_t sweep_run, size_t
         /* Parsing every file would double the cost of listing sweeps. */
         objective.read =
             strstr(text, "read") != NULL ? db_sweep_facts(db, text).read : READ_LAST;
+        has_population = spec_text_has_population(text);
         stmt_end(row);
     }
     struct standings standings = standings_begin(&objective, count);
     standings.confirmed = confirmed_read(db, sweep_run);
     standings.lost_runs = lost_runs_read(db, sweep_run, &standings.confirmed);
+    if (has_population) {
+        standings.replaced = replaced_members_read(db, sweep_run, &objective);
+    }
     return standings;
+}
+
+struct standings standings_begin_other(struct db *db,
+                                       uint64_t sweep_run,
+                                       const struct objective *objective,
+                                       const struct trial_ranking *limits,
+                                       size_t count)
+{
+    struct standings standings = standings_begin(objective, count);
+    AUTO_VEC confirmed_list confirmed = confirmed_read(db, sweep_run);
+    standings.lost_runs = lost_runs_read(db, sweep_run, &confirmed);
+    standings.has_limits = limits != nullptr
+                           && (limits->spec->constraints_len > 0
+                               || limits->spec->fidelity.name != nullptr);
+    for (size_t i = 0; standings.has_limits && i < limits->trials.len; i++) {
+        struct ranked_trial *trial = &limits->trials.ptr[i];
+        map_u64_set(&standings.judged, (uint64_t)trial->number, trial);
+    }
+    return standings;
+}
+
+/* A trial without the sweep's own results is not known to be within its limits. */
+static double missed_by(const struct standings *standings, uint32_t number)
+{
+    if (!standings->has_limits) {
+        return 0;
+    }
+    const struct ranked_trial *trial = map_u64_get(&standings->judged, number);
+    return trial != nullptr ? trial->missed : HUGE_VAL;
 }
 
 static int by_standing(const void *left, const void *right)
 {
     const struct standing *a = left;
     const struct standing *b = right;
-    if (a->partial != b->partial) {
-        return a->partial ? 1 : -1;
-    }
-    if (a->lost_runs != b->lost_runs) {
-        return a->lost_runs < b->lost_runs ? -1 : 1;
-    }
-    if (a->loss != b->loss) {
-        return a->loss < b->loss ? -1 : 1;
-    }
-    return (a->number > b->number) - (a->number < b->number);
+    int order = merit_cmp(&a->merit, &b->merit);
+    return order != 0 ? order : (a->number > b->number) - (a->number < b->number);
 }
 
 static void keep_best(struct standings *standings)
@@ -148,11 +195,15 @@ void standings_add(struct standings *standings,
         .run = run,
         .number = number,
         .pruned = state == TRIAL_PRUNED,
-        .partial = state == TRIAL_PRUNED && !objective_keeps_best(objective),
         .confirmed = confirmed != NULL,
-        .lost_runs = (uintptr_t)map_u64_get(&standings->lost_runs, number),
         .value = value,
-        .loss = confirmed != NULL ? confirmed->rank : objective_loss(objective, value),
+        .merit = {
+            .replaced = map_u64_has(&standings->replaced, number),
+            .partial = state == TRIAL_PRUNED && !objective_keeps_best(objective),
+            .missed = missed_by(standings, number),
+            .lost_runs = (uint32_t)(uintptr_t)map_u64_get(&standings->lost_runs, number),
+            .loss = confirmed != NULL ? confirmed->rank : objective_loss(objective, value),
+        },
     };
     if (!standings->is_full
         || by_standing(&trial, &standings->trials.ptr[standings->count - 1]) < 0) {
@@ -177,7 +228,8 @@ void standings_sort(struct standings *standings)
     const struct standing *trials = standings->trials.ptr;
     standings->ranked = 0;
     while (standings->ranked < standings->trials.len
-           && trials[standings->ranked].partial == trials[0].partial) {
+           && !trials[standings->ranked].merit.replaced
+           && trials[standings->ranked].merit.partial == trials[0].merit.partial) {
         standings->ranked++;
     }
 }
@@ -192,9 +244,8 @@ struct standings standings_of_ranking(const struct trial_ranking *ranking, size_
                                      .number = (uint32_t)trial->number,
                                      .pruned = trial->pruned,
                                      .confirmed = trial->confirmed,
-                                     .missed = trial->missed > 0.0,
                                      .value = trial->results[0],
-                                     .loss = trial->losses[0] }));
+                                     .merit = ranked_trial_merit(trial) }));
     }
     standings.ranked = standings.trials.len;
     return standings;
@@ -202,7 +253,7 @@ struct standings standings_of_ranking(const struct trial_ranking *ranking, size_
 
 const struct standing *standings_best(const struct standings *standings)
 {
-    return standings->ranked > 0 && !standings->trials.ptr[0].missed
+    return standings->ranked > 0 && standings->trials.ptr[0].merit.missed == 0
                ? standings->trials.ptr
                : NULL;
 }
@@ -212,4 +263,6 @@ void standings_fini(struct standings *standings)
     vec_fini(&standings->trials);
     vec_fini(&standings->confirmed);
     map_u64_fini(&standings->lost_runs);
+    map_u64_fini(&standings->replaced);
+    map_u64_fini(&standings->judged);
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* standings.h – the order of trials, best first. Everything that names a best trial, or
- * sorts by merit, gets it from here. The engine's trial_is_before agrees with it.
+ * sorts by merit, gets it from here. The comparison is that of core/merit.h.
  *
  * Trials with a final value come first: finished ones, and pruned ones if the objective
- * is the best of a trial's reports. Other pruned trials follow. Within each group a
- * confirmed trial ranks by its repeats (core/repeat.h) and any other by its value; ties
- * go to the lower number. Trials that are excluded, have diverged or have no value are
- * not listed. Several objectives and constraints are ranked by trial_ranking.c. */
+ * is the best of a trial's reports. Other pruned trials follow, and last those that a
+ * population has replaced, which are never the best. Within each group a confirmed
+ * trial ranks by its repeats (core/repeat.h) and any other by its value; ties go to the
+ * lower number. Trials that are excluded, have diverged or have no value are not
+ * listed. Several objectives and constraints are ranked by trial_ranking.c. */
 #ifndef STORE_TRACK_STANDINGS_H
 #define STORE_TRACK_STANDINGS_H
 
@@ -20,12 +21,9 @@ struct standing {
     uint64_t run;
     uint32_t number;
     bool pruned;
-    bool partial; /* its value is not final */
     bool confirmed;
-    bool missed; /* it violates a constraint */
-    size_t lost_runs;
     double value; /* of the first objective */
-    double loss;  /* by which it ranks; less is better */
+    struct merit merit;
 };
 
 struct standings {
@@ -34,7 +32,9 @@ struct standings {
     /* private: */
     struct objective objective;
     confirmed_list confirmed;
-    struct map_u64 lost_runs;
+    struct map_u64 lost_runs, replaced;
+    struct map_u64 judged; /* the ranked trials of `limits`, by number; borrowed */
+    bool has_limits;
     size_t count;
     bool is_full; /* the first `count` trials are sorted */
 };
@@ -43,6 +43,13 @@ struct standings {
 struct standings standings_begin(const struct objective *objective, size_t count);
 /* The same for a sweep with a single objective, which may have confirmed trials. */
 struct standings standings_begin_sweep(struct db *db, uint64_t sweep_run, size_t count);
+/* The same for a sweep that is ranked by another metric. Its failed seeds still count,
+ * and so do the fidelity and constraints in `limits`, which may be NULL. */
+struct standings standings_begin_other(struct db *db,
+                                       uint64_t sweep_run,
+                                       const struct objective *objective,
+                                       const struct trial_ranking *limits,
+                                       size_t count);
 /* `state` is as in struct columns. */
 void standings_add(struct standings *standings,
                    uint64_t run,

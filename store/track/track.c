@@ -68,7 +68,7 @@ static void run_fn(struct track *t)
 static void write_op(struct store *store, struct track_op *op)
 {
     struct db *db = &store->db;
-    struct err own = { 0 };
+    struct err own = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
     struct track t = {
         .db = db, .store = store, .op = op, .request = op->request, .out = &out
@@ -138,19 +138,6 @@ static char *refusal_of(const struct rec_note *note, const struct track_op *op)
                       op != NULL ? op->text : "the request is not in order");
 }
 
-/* Agents of earlier releases do not know a sweep's experiment, and create its runs and
- * models in the default one. These stay there if the sweep's experiment has its own
- * location, because their artifacts are in the home. */
-static void replace_default_experiment(struct track_op *op, struct sweep_ref sweep)
-{
-    const char *id = json_text(op->request, "experiment_id");
-    if (endpoint_makes_run(op->endpoint) && sweep.experiment != EXPERIMENT_DEFAULT
-        && !sweep.has_location && (id[0] == '\0' || strcmp(id, "0") == 0)) {
-        AUTO_FREE char *own = mem_printf("%lld", (long long)sweep.experiment);
-        json_put_str(op->request, "experiment_id", own);
-    }
-}
-
 static struct principal trial_principal(struct db *db, uint64_t sweep_run, uint64_t run)
 {
     struct stmt *row = stmt_of(db, SQL_REQUIRE_SWEEP_OWNER, sweep_run);
@@ -170,7 +157,6 @@ char *track_note(struct store *store,
     if (op != NULL) {
         struct sweep_ref sweep = sweeps_ref(store, record->key.sweep);
         op->who = trial_principal(&store->db, sweep.run, record->run_key);
-        replace_default_experiment(op, sweep);
         write_op(store, op);
     }
     bool refused = op == NULL || (db_ok(&store->db) && op->code != ERR_OK);
@@ -301,7 +287,7 @@ read_trial(struct db *db, int64_t first, int64_t last, struct track_run *out)
 struct track_run track_find_run(struct db *db, const char *id)
 {
     uint8_t uuid[16];
-    struct track_run run = { 0 };
+    struct track_run run = {};
     if (!run_id_is_valid(id)) {
         return run;
     }

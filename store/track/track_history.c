@@ -57,7 +57,7 @@ history_open(struct track *t, const struct track_run *run, const struct part *pa
         [BY_STEP] = { SQL_HISTORY_BY_STEP, SQL_HISTORY_JOINED_BY_STEP },
         [BY_TIME] = { SQL_HISTORY_BY_TIME, SQL_HISTORY_JOINED_BY_TIME },
     };
-    struct joined_range range = { 0 };
+    struct joined_range range = {};
     if (run->attempts > 1) {
         range = joined_range(t->db, run->run);
     }
@@ -284,7 +284,7 @@ static void collect_steps(struct track *t,
                           struct steps *steps)
 {
     size_t before = steps->all.len;
-    AUTO_VEC sample_list samples = { 0 };
+    AUTO_VEC sample_list samples = {};
     struct stmt *row = history_open(t, run, part);
     while (stmt_next(row)) {
         int64_t step = col_i64(row, 2);
@@ -373,7 +373,7 @@ static void interval(struct track *t)
     size_t steps_max = read_interval(t, &part);
     for (size_t i = 0; i < asked->len; i++) {
         steps.extremes =
-            min_u64((uint64_t)json_int(t->request, "extremes"), INTERVAL_STEPS_MAX)
+            MIN_OF((uint64_t)json_int(t->request, "extremes"), INTERVAL_STEPS_MAX)
             / asked->len;
         collect_steps(t, &asked->runs[i], &part, &steps);
     }

@@ -19,7 +19,7 @@ static void search(struct track *t,
                    match_render_fn render)
 {
     struct matches matches;
-    VEC(struct match_item) all = { 0 };
+    VEC(struct match_item) all = {};
     match_begin(&matches, t, rules);
     struct stmt *row = stmt_use(t->db, statement);
     while (stmt_next(row)) {

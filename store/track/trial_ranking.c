@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "core/spec/fidelity.h"
+#include "core/spec/population.h"
 #include "core/states.h"
 
 /* Columns of SQL_RESULTS_OF_SWEEP. */
@@ -27,12 +28,15 @@ void trial_ranking_fini(struct trial_ranking *ranking)
     vec_fini(&ranking->trials);
 }
 
-static struct sweep_spec *read_spec(struct db *db, uint64_t sweep_run)
+static struct sweep_spec *
+read_spec(struct db *db, uint64_t sweep_run, bool *has_population_out)
 {
     struct sweep_spec *spec = NULL;
     struct stmt *row = stmt_of(db, SQL_SWEEP_TEXT_OF, sweep_run);
     if (stmt_next(row)) {
         spec = sweep_spec_results(col_text(row, 0));
+        *has_population_out =
+            spec != nullptr && spec_text_has_population(col_text(row, 0));
         stmt_end(row);
     }
     return spec;
@@ -52,6 +56,7 @@ static void apply_confirmed(const confirmed_list *all, struct ranked_trial *tria
 struct reading {
     struct trial_ranking *ranking;
     const confirmed_list *confirmed;
+    const struct map_u64 *replaced;
     bool finished; /* a trial has */
 };
 
@@ -145,6 +150,7 @@ static void drop_unranked(struct reading *reading)
         judge(ranking->spec, trial);
         apply_confirmed(reading->confirmed, trial);
         if (!has_diverged(ranking->spec, trial)
+            && !map_u64_has(reading->replaced, (uint64_t)trial->number)
             && (!trial->pruned || !reading->finished
                 || keeps_all(ranking->spec, trial))) {
             ranking->trials.ptr[kept++] = *trial;
@@ -155,25 +161,24 @@ static void drop_unranked(struct reading *reading)
 
 /* ---- the order ---- */
 
-/* As results_before; unknown results sort last, and ties go to the lowest number. */
+struct merit ranked_trial_merit(const struct ranked_trial *trial)
+{
+    return (struct merit){ .missed = trial->missed,
+                           .lost_runs = trial->lost_runs,
+                           .loss = trial->losses[0] };
+}
+
+/* Ties go to the lowest number. */
 static int by_results(const void *a, const void *b)
 {
     const struct ranked_trial *x = a;
     const struct ranked_trial *y = b;
-    if (x->missed != y->missed) {
-        return x->missed < y->missed ? -1 : 1;
+    const struct merit merits[] = { ranked_trial_merit(x), ranked_trial_merit(y) };
+    int order = merit_cmp(&merits[0], &merits[1]);
+    for (size_t i = 1; i < OBJECTIVES_MAX && order == 0; i++) {
+        order = loss_cmp(x->losses[i], y->losses[i]);
     }
-    if (x->lost_runs != y->lost_runs) {
-        return x->lost_runs < y->lost_runs ? -1 : 1;
-    }
-    for (size_t i = 0; i < OBJECTIVES_MAX; i++) {
-        double left = isnan(x->losses[i]) ? HUGE_VAL : x->losses[i];
-        double right = isnan(y->losses[i]) ? HUGE_VAL : y->losses[i];
-        if (left != right) {
-            return left < right ? -1 : 1;
-        }
-    }
-    return x->number < y->number ? -1 : 1;
+    return order != 0 ? order : (x->number > y->number) - (x->number < y->number);
 }
 
 /* Of two trials in order: the first beats the second, unless they are equal. */
@@ -192,7 +197,7 @@ static bool is_beaten(const struct ranked_trial *a, const struct ranked_trial *b
 /* Moves the Pareto front before the other trials; both keep their order. */
 static void find_pareto(struct trial_ranking *ranking)
 {
-    VEC(struct ranked_trial) rest = { 0 };
+    VEC(struct ranked_trial) rest = {};
     struct ranked_trial *trials = ranking->trials.ptr;
     size_t pareto_len = 0;
     for (size_t i = 0; i < ranking->trials.len; i++) {
@@ -216,24 +221,30 @@ static void find_pareto(struct trial_ranking *ranking)
 
 bool trial_ranking_read(struct db *db, uint64_t sweep_run, struct trial_ranking *out)
 {
-    *out = (struct trial_ranking){ .spec = read_spec(db, sweep_run) };
+    bool has_population = false;
+    *out = (struct trial_ranking){ .spec = read_spec(db, sweep_run, &has_population) };
     if (out->spec == NULL) {
         return false;
     }
-    AUTO_VEC confirmed_list confirmed = { 0 };
-    CLEANUP(map_u64_fini) struct map_u64 lost = { 0 };
+    AUTO_VEC confirmed_list confirmed = {};
+    CLEANUP(map_u64_fini) struct map_u64 lost = {};
     if (out->spec->more_len == 0) {
         confirmed = confirmed_read(db, sweep_run);
         lost = lost_runs_read(db, sweep_run, &confirmed);
     }
-    struct reading reading = { .ranking = out, .confirmed = &confirmed };
+    CLEANUP(map_u64_fini) struct map_u64 replaced = {};
+    if (has_population) {
+        replaced = replaced_members_read(db, sweep_run, &out->spec->objective);
+    }
+    struct reading reading = { out, &confirmed, .replaced = &replaced };
     struct stmt *row = stmt_of(db, SQL_RESULTS_OF_SWEEP, sweep_run);
     while (stmt_next(row)) {
         size_t len = out->trials.len;
         if (len == 0 || out->trials.ptr[len - 1].run != col_u64(row, COL_RUN)) {
             begin_trial(&reading, row);
             struct ranked_trial *trial = &out->trials.ptr[len];
-            trial->lost_runs = (uintptr_t)map_u64_get(&lost, (uint64_t)trial->number);
+            trial->lost_runs =
+                (uint32_t)(uintptr_t)map_u64_get(&lost, (uint64_t)trial->number);
         }
         add_result(out, row);
     }

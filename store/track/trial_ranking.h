@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/map.h"
+#include "core/merit.h"
 #include "core/spec/results.h"
 #include "store/stmt.h"
 
@@ -27,6 +28,11 @@ confirmed_list confirmed_read(struct db *db, uint64_t sweep_run);
  * numbers. */
 struct map_u64
 lost_runs_read(struct db *db, uint64_t sweep_run, const confirmed_list *confirmed);
+/* For a population: the numbers of the trials that cannot win, as they were replaced.
+ */
+struct map_u64 replaced_members_read(struct db *db,
+                                     uint64_t sweep_run,
+                                     const struct objective *objective);
 /* NULL if that trial is not confirmed. */
 const struct confirmed *confirmed_find(const confirmed_list *all, uint32_t number);
 
@@ -38,12 +44,14 @@ struct ranked_trial {
     int64_t number;
     bool pruned;
     bool confirmed; /* see core/repeat.h */
-    size_t lost_runs;
+    uint32_t lost_runs;
     double missed; /* results_missed, or fidelity_shortfall */
     double level;  /* the value of the fidelity; NaN: none */
     double results[RESULTS_MAX];
     double losses[OBJECTIVES_MAX]; /* by which it ranks; less is better */
 };
+
+struct merit ranked_trial_merit(const struct ranked_trial *trial);
 
 struct trial_ranking {
     struct sweep_spec *spec;         /* see sweep_spec_results; owned */

@@ -441,11 +441,9 @@ static enum err_code open_copy(const char *copy, struct db *db, struct err *err)
 }
 
 /* The origin deletes the object of a file that it no longer has. */
-static void
-drop_if_released(void *ctx, const char *hex, const struct offloaded *offloaded)
+static void drop_if_released(void *ctx, const char *hex, const struct offloaded *)
 {
     const struct verifier *verifier = ctx;
-    UNUSED(offloaded);
     if (!offloaded_find(verifier->origin, hex, NULL)) {
         offloaded_drop(verifier->home, hex);
     }

@@ -33,7 +33,7 @@ enum err_code verify_files(struct store_reader *reader,
                            verify_offloaded_fn offloaded,
                            void *ctx,
                            struct verification *result,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* An artifact's run, path and short hash, as findings name it. Owned. */
 char *verify_artifact_name(struct store_reader *reader, const char *hash) MUST_USE;
@@ -51,6 +51,6 @@ bool verify_complete_backup(const char *copy,
 enum err_code verify_backup(const char *copy,
                             const char *origin,
                             struct verification *result,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

@@ -47,7 +47,6 @@ READS = [
     "!best nothing -o json", "!show grid/99 -o json", "!trials grid --filter 'x <'", "!ls --what",
 ]
 
-# For releases that have users.
 TEAM_READS = [*in_formats("users", "groups", "tokens", "grants", "audit", "webhooks"),
               "whoami -o json", "whoami --user alice model:line -o json", "show flow -o json"]
 
@@ -67,6 +66,7 @@ WRITES = {
     "retry": ["retry failing --dry-run -o json", "retry failing -o json", "trials failing -o json"],
     "exclude": ["exclude grid 1 -o json", "exclude grid 1 --undo -o json"],
     "confirm": ["confirm grid -k 2 --repeats 3 -q --slots 1 -o json", "best grid -o json"],
+    "continue": ["continue saving -q --slots 1 --http none", "trials saving-2 -o json"],
     "reproduce": ["reproduce grid/2 -q --slots 1 -o json"],
     "try": ["plan fresh.yaml --try", "init -o made.yaml python3 usage.py"],
     "ask-tell": ["ask-tell random.yaml <asks.jsonl # -o json"],
@@ -119,7 +119,7 @@ def compare_reads(space, prefix, commands, run_id):
         space.require("rm", "-rf ../exported")
         (space.root / "exported").mkdir()
         results = {command: space.observe(program, command.replace("RUN_ID", run_id))
-                   for command in filter(space.applies, commands)}
+                   for command in commands}
         version = results.get("version -o json", {}).get("out", {})
         if "commit" in version:  # each program has its own
             version["commit"] = re.sub(r"^[0-9a-f]{40}", "HASH", version["commit"])
@@ -141,13 +141,12 @@ def add_team(space):
 def reads(space):
     run_id = write_home(space)
     compare_reads(space, "", READS, run_id)
-    if space.applies("users"):
-        space.restore()
-        add_team(space)
-        compare_reads(space, "team: ", TEAM_READS, run_id)
-        space.restore()
-        space.require(space.old, "move-home")
-        compare_reads(space, "shared: ", [row.format("grid") for row in PER_SWEEP], run_id)
+    space.restore()
+    add_team(space)
+    compare_reads(space, "team: ", TEAM_READS, run_id)
+    space.restore()
+    space.require(space.old, "move-home")
+    compare_reads(space, "shared: ", [row.format("grid") for row in PER_SWEEP], run_id)
 
 
 def compare_writes(space, table):
@@ -156,29 +155,24 @@ def compare_writes(space, table):
         for program in (space.old, space.new):
             space.restore()
             space.write({"repaired": ""} if name == "retry" else {})
-            results.append({command: space.observe(program, command)
-                            for command in filter(space.applies, commands)})
+            results.append({command: space.observe(program, command) for command in commands})
         space.compare_all(f"{name}: ", *results, same_data=False)
 
 
 def writes(space):
     write_home(space)
     compare_writes(space, WRITES)
-    if space.applies("users"):
-        space.restore()
-        add_team(space)
-        compare_writes(space, TEAM_WRITES)
+    space.restore()
+    add_team(space)
+    compare_writes(space, TEAM_WRITES)
 
 
 def option_spellings(usage):
-    """Each option of a --help text and its unambiguous abbreviations, with a value if needed."""
+    """Each option of a --help text, with a value if needed."""
     options = re.findall(r"^  (?:(-\w), )?(--[a-z][a-z0-9-]*)( [A-Z])?", usage, re.M)
-    names = {name for _, name, _ in options}
     for short, name, value in options:
-        prefixes = [name[:end] for end in range(3, len(name))
-                    if sum(other.startswith(name[:end]) for other in names) == 1]
         if name != "--help":
-            yield from (word + (" 1" if value else "") for word in [name, short, *prefixes] if word)
+            yield from (word + (" 1" if value else "") for word in [name, short] if word)
 
 
 def options(space):

@@ -65,8 +65,7 @@ class Workspace:
                     "HOME": str(self.root / "user"), "TMPDIR": str(self.root / "tmp"),
                     "XDG_RUNTIME_DIR": str(self.root / "run"), "LANG": "C.UTF-8",
                     "PYTHONDONTWRITEBYTECODE": "1"}
-        # From 0.2.0 on, --help describes only the commonest commands.
-        overview = self.call(self.old, "help --all").stdout or self.call(self.old, "--help").stdout
+        overview = self.require(self.old, "help --all")
         self.commands = re.findall(r"^  ([a-z][a-z-]*)  +\S", overview, re.M)
 
     def write(self, files):
@@ -138,10 +137,6 @@ class Workspace:
         with self.listening(program, f"coordinator --listen {endpoint} --http 127.0.0.1:{port}",
                             port):
             yield endpoint, port
-
-    def applies(self, command):
-        """False for a command that the release does not have yet."""
-        return command.lstrip("!").split()[0] in self.commands
 
     def fail(self, check, detail):
         self.found.append(f"{self.root.name}: {check}: {detail}")

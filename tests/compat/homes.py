@@ -146,10 +146,9 @@ def write_home(space):
     space.write(FILES)
     for name in SWEEPS:
         space.require(space.old, f"run {name}.yaml {RUN}")
-    for command in filter(space.applies, REGISTRY):
+    for command in REGISTRY:
         space.require(space.old, command)
-    if space.applies("lineage"):  # workflows came with the same release
-        space.require(space.old, f"run flow.yaml {RUN}")
+    space.require(space.old, f"run flow.yaml {RUN}")
     with space.coordinator(space.old) as (_, port):
         run = log_nested_runs(port)
     space.save()

@@ -21,8 +21,6 @@ READS = [*in_formats("table paper", "trials paper", "best paper", "trials paper.
 
 
 def matrix(space: Workspace) -> None:
-    if not space.applies("table"):  # matrices came with the same release
-        return
     ledger = space.root / "ledger"
     space.write({"count.sh": f'echo "$*" >>{ledger}\n{TRAIN}'})
     for version in VERSIONS:

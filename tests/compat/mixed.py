@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Combines processes of both versions. The expected result is that of the release alone."""
+"""Combines processes of this program and the last release.
+The expected result is that of the release alone."""
+import contextlib
 import fcntl
 import sys
 
@@ -64,6 +66,23 @@ echo "$1" >>started
 echo "loss=$1"
 """
 
+# Trial 1 has four epochs, and the others six. Each waits at the epoch in the file `limit`.
+# An epoch has only builtins, so SIGTERM takes effect between epochs.
+EPOCHS = """\
+trap 'stopped=1' TERM
+state=$WINNOW_CHECKPOINT_DIR/epoch epoch=0 last=$(($1 == 1 ? 4 : 6))
+[ ! -e "$state" ] || read -r epoch <"$state"
+while [ "$epoch" -lt "$last" ]; do
+    [ -z "$stopped" ] || exit 143
+    read -r limit <"$2/limit"
+    [ "$epoch" -lt "${limit:-0}" ] || { sleep 0.1; continue; }
+    epoch=$((epoch + 1))
+    echo "$1:$epoch" >>"$2/epochs"
+    echo "$epoch" >"$state"
+    echo "step=$epoch loss=$1.$epoch"
+done
+"""
+
 
 def http(space):
     run_id = write_home(space)
@@ -74,13 +93,12 @@ def http(space):
             results.append({f"{path} {body or ''}".strip():
                             request(port, path.replace("RUN_ID", run_id), body)
                             for path, body in REQUESTS})
-        if space.applies("serve"):
-            port = free_port()
-            with space.listening(program, f"serve line@champion -q --http 127.0.0.1:{port}", port):
-                wait_for(lambda: request(port, "ping")["status"] == 200, "the model server")
-                for name, rows in (("rows", [{"x": 1.5}, {"x": 2}]), ("no column", [{"z": 1}])):
-                    results[-1][f"invocations, {name}"] = request(port, "invocations",
-                                                                  {"dataframe_records": rows})
+        port = free_port()
+        with space.listening(program, f"serve line@champion -q --http 127.0.0.1:{port}", port):
+            wait_for(lambda: request(port, "ping")["status"] == 200, "the model server")
+            for name, rows in (("rows", [{"x": 1.5}, {"x": 2}]), ("no column", [{"z": 1}])):
+                results[-1][f"invocations, {name}"] = request(port, "invocations",
+                                                              {"dataframe_records": rows})
     space.compare_all("", *results)
 
 
@@ -94,7 +112,7 @@ def use_cluster(space, coordinator, agent, client):
         name = agents()[0]["id"]
         results = {command: space.observe(client, command.replace("AGENT", name),
                                           WINNOW_CONNECT=endpoint)
-                   for command in filter(space.applies, CLIENT)}
+                   for command in CLIENT}
     return without_name(results, name)
 
 
@@ -165,6 +183,58 @@ def takeover(space):
     space.compare("starts", ["1", "2", "4"], [x for x in started(space) if x != "3"])
 
 
+def rolling(space):
+    """A sweep runs on the release. Its coordinator is replaced, and then each of its two agents."""
+    notes, endpoint = space.root / "tmp", f"tcp://127.0.0.1:{free_port()}"
+    body = (LOSS + f"command: sh epochs.sh {{x}} {notes}\nsearch: {{sampler: grid}}\n"
+            "space: {x: {int: [1, 6]}}\nrun: {checkpoint: auto, resources: {cpus: 0}}\n")
+    space.write({"epochs.sh": EPOCHS, "held.yaml": sweep_file("held", body)})
+    (notes / "epochs").touch()
+    running = {}
+
+    def epochs():
+        return (notes / "epochs").read_text().split()
+
+    def allow(limit, trials):
+        (notes / "limit").write_text(f"{limit}\n")
+        wait_for(lambda: sum(line.endswith(f":{limit}") for line in epochs()) >= trials,
+                 f"epoch {limit}")
+
+    def start(name, program):
+        port = free_port()
+        running[name] = stack.enter_context(contextlib.ExitStack())
+        running[name].enter_context(
+            space.listening(program, f"coordinator --listen {endpoint} --http 127.0.0.1:{port}",
+                            port) if name == "coordinator" else
+            space.background(program, f"agent --connect {endpoint} --slots 2 "
+                                      f"--work-dir {space.root / name}"))
+
+    with contextlib.ExitStack() as stack:
+        allow(1, 0)
+        for name in ("coordinator", "first", "second"):
+            start(name, space.old)
+        space.require(space.old, "submit held.yaml -q")
+        allow(2, 4)
+        running["coordinator"].close()
+        allow(3, 4)  # these reports wait on the agents
+        start("coordinator", space.new)
+        allow(4, 4)
+        wait_for(lambda: "finished" in states(space, space.new), "an old agent's result")
+        for name in ("first", "second"):
+            running[name].close()
+            start(name, space.new)
+        allow(6, 5)
+        wait_for(lambda: not {"queued", "running"} & set(states(space, space.new)), "the end")
+    last = {x: 4 if x == 1 else 6 for x in range(1, 7)}
+    space.compare("epochs", " ".join(f"{x}:{n + 1}" for x in last for n in range(last[x])),
+                  " ".join(sorted(epochs())))
+    trials = parse_json(space.require(space.new, "trials held -o json"))
+    space.compare("results", [["finished", float(f"{x}.{last[x]}")] for x in last],
+                  [[trial["state"], trial["value"]] for trial in trials])
+    space.compare("some were resumed", True, sum(trial["attempts"] > 1 for trial in trials) >= 3)
+    space.require(space.new, "replay held --check")
+
+
 def is_unlocked(path):
     with open(path) as file:
         try:
@@ -175,9 +245,8 @@ def is_unlocked(path):
 
 
 def detached(space):
-    """The new program attaches to a sweep that the release has detached, and sees it finish."""
-    if "--detach" not in space.require(space.old, "run --help"):
-        return
+    """The new program attaches to a sweep that the release has detached, and sees it finish.
+    It stops a second one."""
     write_held_sweep(space, 40)  # more than its agent is sent in advance
     space.require(space.old, f"run held.yaml --detach {RUN}")
     try:
@@ -185,10 +254,19 @@ def detached(space):
         with space.background(space.new, f"run held.yaml {RUN}") as process:
             wait_for(lambda: "following it" in (space.root / "background.log").read_text(),
                      "the new program to attach")
+            space.compare("shown", "running",
+                          parse_json(space.require(space.new, "show held -o json"))["state"])
             space.write({"released": ""})
             space.compare("status", 0, process.wait(TIMEOUT_S))
         space.compare("states", ["finished"] * 40, states(space, space.new))
         space.compare("starts", 40, len(started(space)))
+        (space.work / "released").unlink()
+        space.require(space.old, f"run held.yaml --new --detach {RUN}")
+        wait_for(lambda: started(space).count("3") == 2, "the third trial of the next sweep")
+        space.require(space.new, "stop held")
+        wait_for(lambda: is_unlocked(space.work / ".winnow/lock"), "the release to stop")
+        space.compare("stopped", "stopped",
+                      parse_json(space.require(space.new, "show held -o json"))["state"])
     finally:
         space.call(space.old, "stop held")
         wait_for(lambda: is_unlocked(space.work / ".winnow/lock"), "the release to exit")

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""run.py RELEASE PROGRAM – the checks of scripts/compat.sh. RELEASE is a built source tree whose
-name is its commit."""
+"""run.py RELEASE PROGRAM – the checks of scripts/compat.sh. RELEASE is a built source tree."""
 import concurrent.futures
 import os
 import shutil
@@ -18,20 +17,21 @@ import trial_inputs
 from compare import apply_corrections
 from harness import Workspace
 
+CORRECTIONS = Path(__file__).with_name("corrections.toml")
 SUBJECTS = [commands.writes, commands.reads, mixed.cluster, trial_inputs.values, mixed.http,
             trial_inputs.examples, commands.options, mixed.python, mixed.takeover, mixed.detached,
-            matrices.matrix]
+            mixed.rolling, matrices.matrix]
 
 
-def load_corrections(commit, names):
-    """The entries for this release, with only the patterns of the subjects in `names`."""
-    entries = tomllib.loads(Path(__file__).with_name("corrections.toml").read_text())["correction"]
+def load_corrections(names):
+    """The entries, with only the patterns of the subjects in `names`."""
+    entries = tomllib.loads(CORRECTIONS.read_text()).get("correction", [])
     known = {subject.__name__ for subject in SUBJECTS}
     for entry in entries:
         if not entry["reason"] or {check.split(":")[0] for check in entry["checks"]} - known:
             sys.exit(f"corrections.toml: {entry['checks']} needs a reason and known subjects")
     return [entry | {"checks": [check for check in entry["checks"] if check.split(":")[0] in names]}
-            for entry in entries if any(map(commit.startswith, entry["releases"]))]
+            for entry in entries]
 
 
 def main(release, program):
@@ -39,7 +39,7 @@ def main(release, program):
     names = os.environ.get("WINNOW_COMPAT_ONLY", "").split() or list(by_name)
     if not set(names) <= set(by_name):
         sys.exit(f"WINNOW_COMPAT_ONLY: the subjects are {', '.join(by_name)}")
-    corrections = load_corrections(Path(release).name, names)
+    corrections = load_corrections(names)
     root = Path(tempfile.mkdtemp(prefix="compat-"))
 
     def run_subject(name):

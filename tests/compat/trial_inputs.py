@@ -29,6 +29,7 @@ FILES = {
     "plain": choices("[1, -2, 0.5, word, 'two words', '007', '', null, true, false]"),
     "spelled": choices("[1.0, 1e-3, 007, 0.10]"),
     "capitalised": choices("[True, False]"),
+    "canonical": choices("[1.0, 1e-3, True]", "spelling: canonical\n"),
     "counts": choices("{choice: [1e5, 1e6]}"),
     "whole": choices("[1e5, 2.5e5, 1e6]"),
     "lists": choices("[[64, 32], [a, 0.5]]"),
@@ -51,9 +52,6 @@ FILES = {
     "default-sampler": sampled("seed: 1", 14),
     **{name: sampled(f"sampler: {name}, seed: 1", 14) for name in ("tpe", "gp", "cmaes", "qmc")},
 }
-
-# Releases that have no `suggest` command reject these files.
-LATER = {"config", "config-json", "params", "open"}
 
 # Made by another program in that example.
 MISSING_INPUT = "examples/retrain-on-drift/deliveries.csv"
@@ -90,15 +88,6 @@ def compare_trials(space, path):
                   same_data=False)
 
 
-def compare_canonical(space, path):
-    """`spelling: canonical` restores the text of releases that did not pass values as typed."""
-    old = record(space, space.old, path)
-    space.write({path: (space.work / path).read_text() + "spelling: canonical\n"})
-    new = record(space, space.new, path)
-    space.compare(f"canonical {Path(path).stem}",
-                  *([trial["arguments"] for trial in result["trials"]] for result in (old, new)))
-
-
 def with_recorder(text):
     """Turns each command into arguments of the recorder."""
     return re.sub(r"(command: +(?:[>|]-?\n +|\")?)", rf"\g<1>{RECORDER} ", text)
@@ -130,14 +119,10 @@ def values(space):
     space.write({"base.yaml": "# base\nnet: {rate: 1, depth: 3}\nkind: z\n",
                  "base.json": '{"net": {"rate": 1, "depth": 3}}\n'})
     for name, (arguments, body) in FILES.items():
-        if name in LATER and not space.applies("suggest"):
-            continue
         command = f"{SUGGEST if name == 'open' else ''}{RECORDER} {arguments}"
         space.write({f"{name}.yaml": sweep_file(name, f"{LOSS}command: >-\n  {command}\n{body}")})
         compare_plans(space, f"{name}.yaml")
         compare_trials(space, f"{name}.yaml")
-        if name in ("spelled", "capitalised", "steps") and not space.applies("suggest"):
-            compare_canonical(space, f"{name}.yaml")
     for pruner in PRUNERS:
         name = pruner.split(",")[0]
         body = f"{LOSS}{XY}budget: {{trials: 9}}\nstop: {{pruner: {pruner}}}\n"

@@ -32,6 +32,7 @@ static const char *const variants[] = {
     "asha, min: 0",
     "asha, min: 2, max: 20, eta: 2, early: 1, bootstrap: 2",
     "hyperband, min: 2, max: 40, eta: 4",
+    "halving, max: 40",
     "threshold, lower: -0.2, upper: 0.9",
     "patience, patience: 0",
     "patience, patience: 2, then: {pruner: median}",
@@ -67,7 +68,7 @@ typedef void (*check_fn)(const struct stop_rules *rules);
 static void for_rule(const char *rule, check_fn check)
 {
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(parse(rule, &spec, &err), &err);
     check(&spec->stop);
     sweep_spec_destroy(spec);
@@ -78,7 +79,8 @@ static void for_all(check_fn check)
     for (size_t i = 0; i < pruner_registry_all.len; i++) {
         /* `pbt` stops every trial; the simulation checks its rules. */
         if (pruner_registry_all.ops[i]->children_min == 0
-            && !pruner_registry_all.ops[i]->trains_population) {
+            && !pruner_registry_all.ops[i]->trains_population
+            && !pruner_registry_all.ops[i]->has_length) {
             for_rule(pruner_registry_all.ops[i]->name, check);
         }
     }
@@ -90,7 +92,6 @@ static void for_all(check_fn check)
 /* ---- a sweep ---- */
 
 struct bench {
-    uint32_t sweep_rules;
     const struct stop_rules *rules;
     struct curve curves[TRIALS];
     const struct curve *finished[TRIALS];
@@ -185,6 +186,7 @@ static void check_limits(const struct prune_view *view)
 static struct prune_view
 view_of(const struct bench *bench, uint32_t trial, int64_t newest)
 {
+    static const struct space no_parameters = {};
     return (struct prune_view){ .rules = bench->rules->rules,
                                 .rule = bench->rules->rules,
                                 .sweep = "contract",
@@ -196,7 +198,7 @@ view_of(const struct bench *bench, uint32_t trial, int64_t newest)
                                 .finished_losses = bench->finished_losses,
                                 .finished_len = bench->finished_len,
                                 .rungs = &bench->rungs,
-                                .sweep_rules = bench->sweep_rules };
+                                .space = &no_parameters };
 }
 
 static void
@@ -280,9 +282,8 @@ static void keeps_them(const struct stop_rules *rules)
     bench_fini(&bench);
 }
 
-static void promises_are_kept(void **state)
+static void promises_are_kept(void **)
 {
-    UNUSED(state);
     for_all(keeps_them);
 }
 
@@ -296,9 +297,8 @@ static void spares_the_first(const struct stop_rules *rules)
     bench_fini(&bench);
 }
 
-static void the_first_trial_goes_on(void **state)
+static void the_first_trial_goes_on(void **)
 {
-    UNUSED(state);
     for_all(spares_the_first);
 }
 
@@ -317,9 +317,8 @@ static void spares_the_best(const struct stop_rules *rules)
     }
 }
 
-static void the_best_goes_on(void **state)
+static void the_best_goes_on(void **)
 {
-    UNUSED(state);
     for_all(spares_the_best);
 }
 
@@ -337,14 +336,13 @@ static void ends_what_diverged(const struct stop_rules *rules)
     bench_fini(&alone);
 }
 
-static void divergence_ends_at_once(void **state)
+static void divergence_ends_at_once(void **)
 {
-    UNUSED(state);
     for_all(ends_what_diverged);
 }
 
 /* A much worse trial is stopped by those rules that compare trials by step. */
-static void the_worst_is_stopped(void **state)
+static void the_worst_is_stopped(void **)
 {
     static const char *const rules[] = { "auto",
                                          "median",
@@ -353,10 +351,9 @@ static void the_worst_is_stopped(void **state)
                                          "hyperband",
                                          "wilcoxon",
                                          "any, of: [{pruner: none}, {pruner: asha}]" };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
         struct sweep_spec *spec = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         assert_ok(parse(rules[i], &spec, &err), &err);
         struct bench bench = { .rules = &spec->stop };
         uint32_t stopped = 0;
@@ -374,12 +371,14 @@ static void the_worst_is_stopped(void **state)
     }
 }
 
-static void wrong_options_are_refused(void **state)
+static void wrong_options_are_refused(void **)
 {
     static const char *const wrong[][2] = {
         { "asha, min: 9, max: 3", "'min' must not be above 'max'" },
         { "hyperband, min: 9, max: 3", "'min' must not be above 'max'" },
         { "asha, eta: 1", "stop.eta" },
+        { "halving", "the steps of a full trial" },
+        { "halving, max: nothing", "name an integer parameter" },
         { "hyperband, eta: 1", "stop.eta" },
         { "asha, eta: 2.5", "stop.eta" },
         { "asha, min: -1", "stop.min" },
@@ -392,10 +391,9 @@ static void wrong_options_are_refused(void **state)
         { "median, mn: 1", "mn" },
         { "any", "needs a list of pruners" },
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(wrong); i++) {
         struct sweep_spec *spec = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         assert_code(parse(wrong[i][0], &spec, &err), ERR_INVALID);
         assert_non_null(strstr(err.msg, wrong[i][1]));
         assert_null(spec);
@@ -432,9 +430,8 @@ static void bears_many(const struct stop_rules *rules)
     }
 }
 
-static void many_trials_are_borne(void **state)
+static void many_trials_are_borne(void **)
 {
-    UNUSED(state);
     for_rule("auto", bears_many);
     for_rule("median", bears_many);
     for_rule("hyperband", bears_many);
@@ -457,9 +454,8 @@ static void tells_its_rungs(const struct stop_rules *rules)
     }
 }
 
-static void rungs_are_told(void **state)
+static void rungs_are_told(void **)
 {
-    UNUSED(state);
     for_all(tells_its_rungs);
 }
 
@@ -498,7 +494,7 @@ static bool judged_alike(struct bench *bench, uint32_t trial, int64_t step, doub
  * Not so `auto`, which reads values between reports. */
 static void tells_what_it_would_do(const struct stop_rules *rules)
 {
-    struct bench bench = { .rules = rules, .sweep_rules = SWEEP_RULES };
+    struct bench bench = { .rules = rules };
     struct rng rng = rng_stream(5, 0, STR_LIT("contract"), RNG_TEST);
     uint32_t stopped = 0;
     finish_some(&bench, 12);
@@ -516,7 +512,7 @@ static void tells_what_it_would_do(const struct stop_rules *rules)
     bench_fini(&bench);
 }
 
-static void limits_decide_as_the_rule(void **state)
+static void limits_decide_as_the_rule(void **)
 {
     static const char *const rules[] = {
         "asha",
@@ -531,7 +527,6 @@ static void limits_decide_as_the_rule(void **state)
         "any, of: [{pruner: asha}, {pruner: threshold, upper: 1.5}, {pruner: "
         "patience}]",
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
         for_rule(rules[i], tells_what_it_would_do);
     }
@@ -567,7 +562,7 @@ static void lets_its_share_pass(const struct stop_rules *rules)
 {
     struct bench bench = { .rules = rules };
     struct standby standby = { .len = 0 };
-    struct promotions found = { 0 };
+    struct promotions found = {};
     struct rng rng = rng_stream(6, 0, STR_LIT("contract"), RNG_TEST);
     double ends[TRIALS];
     uint32_t created = 0;
@@ -607,17 +602,15 @@ static void lets_its_share_pass(const struct stop_rules *rules)
     bench_fini(&bench);
 }
 
-static void stopped_trials_go_on(void **state)
+static void stopped_trials_go_on(void **)
 {
-    UNUSED(state);
     for_rule("asha, mode: promote", lets_its_share_pass);
     for_rule("any, of: [{pruner: threshold, upper: 2}, {pruner: asha, mode: promote}]",
              lets_its_share_pass);
 }
 
-static void names_and_summaries(void **state)
+static void names_and_summaries(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < pruner_registry_all.len; i++) {
         const struct pruner_ops *ops = pruner_registry_all.ops[i];
         assert_ptr_equal(pruner_find(&pruner_registry_all, ops->name), ops);

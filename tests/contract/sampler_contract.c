@@ -76,9 +76,8 @@ static void points_of(struct sampler_rig *rig)
     assert_true(count == 0 || count >= TRIALS);
 }
 
-static void points_are_legal(void **state)
+static void points_are_legal(void **)
 {
-    UNUSED(state);
     for_all(points_of);
 }
 
@@ -123,9 +122,8 @@ static void duplicates_of(struct sampler_rig *rig)
     assert_true(!finite || points >= TRIALS);
 }
 
-static void no_point_comes_twice(void **state)
+static void no_point_comes_twice(void **)
 {
-    UNUSED(state);
     for_all(duplicates_of);
 }
 
@@ -143,9 +141,8 @@ static void batch_of(struct sampler_rig *rig)
     tried_fini(&batch);
 }
 
-static void batches_have_no_twins(void **state)
+static void batches_have_no_twins(void **)
 {
-    UNUSED(state);
     for_all(batch_of);
 }
 
@@ -157,7 +154,7 @@ static void purity_of(struct sampler_rig *rig)
     size_t dims = rig->spec->space->len;
     size_t bytes = dims * sizeof(double);
     double *AUTO_FREE first = mem_alloc(bytes * TRIALS);
-    uint64_t cursors[TRIALS + 1] = { 0 };
+    uint64_t cursors[TRIALS + 1] = {};
     uint32_t trials = 0;
     for (size_t i = 0; i < 40; i++) {
         sampler_learn(rig, TRIAL_FINISHED, (double)((i * 7) % 11));
@@ -180,17 +177,15 @@ static void purity_of(struct sampler_rig *rig)
     }
 }
 
-static void suggestions_are_pure(void **state)
+static void suggestions_are_pure(void **)
 {
-    UNUSED(state);
     for_all(purity_of);
 }
 
 /* ---- the table ---- */
 
-static void names_and_summaries(void **state)
+static void names_and_summaries(void **)
 {
-    UNUSED(state);
     assert_true(sampler_registry_all.len >= 3);
     for (size_t s = 0; s < sampler_registry_all.len; s++) {
         const struct sampler_ops *ops = sampler_registry_all.ops[s];
@@ -201,9 +196,8 @@ static void names_and_summaries(void **state)
     assert_null(sampler_find(&sampler_registry_all, "none"));
 }
 
-static void options_are_described(void **state)
+static void options_are_described(void **)
 {
-    UNUSED(state);
     for (size_t s = 0; s < sampler_registry_all.len; s++) {
         const struct sampler_ops *ops = sampler_registry_all.ops[s];
         for (size_t i = 0; i < ops->options_len; i++) {

@@ -127,9 +127,8 @@ static void pruned_trials(struct sampler_rig *rig)
     ask_some(rig);
 }
 
-static void any_values(void **state)
+static void any_values(void **)
 {
-    UNUSED(state);
     static const sampler_check_fn checks[] = {
         no_history,     all_failed,   all_equal,      all_infinite,  all_minus_infinite,
         extreme_values, one_finished, cancelled_only, pruned_trials,
@@ -229,9 +228,8 @@ static void open_trials(struct sampler_rig *rig)
     ask_some(rig);
 }
 
-static void any_points(void **state)
+static void any_points(void **)
 {
-    UNUSED(state);
     static const sampler_check_fn checks[] = { changed_space, imported, retried,
                                                open_trials };
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
@@ -282,9 +280,8 @@ static void unknown_results(struct sampler_rig *rig)
     learn_results(rig, results, ARRAY_LEN(results));
 }
 
-static void any_results(void **state)
+static void any_results(void **)
 {
-    UNUSED(state);
     for_all(several_results);
     for_all(extreme_results);
     for_all(unknown_results);
@@ -298,7 +295,7 @@ static void later_rows(struct sampler_rig *rig)
     size_t dims = rig->spec->space->len;
     size_t bytes = dims * sizeof(double);
     double *AUTO_FREE first = mem_alloc(bytes * ASKED);
-    uint64_t cursors[ASKED + 1] = { 0 };
+    uint64_t cursors[ASKED + 1] = {};
     for (uint32_t k = 0; k < ASKED; k++) {
         for (size_t i = 0; i < 3 + k; i++) {
             sampler_learn(rig, TRIAL_FINISHED, (double)((rig->history.len * 5) % 23));
@@ -325,9 +322,8 @@ static void later_rows(struct sampler_rig *rig)
     }
 }
 
-static void later_rows_are_not_read(void **state)
+static void later_rows_are_not_read(void **)
 {
-    UNUSED(state);
     for_all(later_rows);
 }
 
@@ -341,9 +337,8 @@ static void learn_and_ask(struct sampler_rig *rig)
     ask_some(rig);
 }
 
-static void one_value_only(void **state)
+static void one_value_only(void **)
 {
-    UNUSED(state);
     sampler_for_each("  a: {float: [0.1, 0.1]}\n", "", learn_and_ask);
     sampler_for_each(
         "  a: {float: [3, 3], scale: log}\n  b: {int: [4, 4], scale: log}\n"
@@ -351,9 +346,8 @@ static void one_value_only(void **state)
         "", learn_and_ask);
 }
 
-static void ten_thousand_choices(void **state)
+static void ten_thousand_choices(void **)
 {
-    UNUSED(state);
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
     strbuf_adds(&text, "  n: [0");
     for (int i = 1; i < CHOICES_MAX; i++) {
@@ -367,9 +361,8 @@ static void ten_thousand_choices(void **state)
     sampler_for_each(strbuf_cstr(&text), "", learn_and_ask);
 }
 
-static void five_hundred_dimensions(void **state)
+static void five_hundred_dimensions(void **)
 {
-    UNUSED(state);
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
     for (int i = 0; i < 100; i++) {
         strbuf_addf(&text,
@@ -400,9 +393,8 @@ static void long_history(struct sampler_rig *rig)
     sampler_next_checked(rig);
 }
 
-static void a_hundred_thousand_trials(void **state)
+static void a_hundred_thousand_trials(void **)
 {
-    UNUSED(state);
     for_all(long_history);
 }
 

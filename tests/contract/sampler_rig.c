@@ -24,10 +24,11 @@ static void rig_init(struct sampler_rig *rig, struct sweep_spec *spec)
     history_init(&rig->history, dims);
     tried_init(&rig->tried, dims);
     rig->x = mem_alloc_array(dims, sizeof *rig->x);
-    rig->request = (struct suggest_request){ .space = spec->space,
-                                             .options = spec->sampler_options,
-                                             .seed = spec->seed,
-                                             .failures_teach = true };
+    rig->request = (struct suggest_request){
+        .space = spec->space,
+        .options = spec->sampler_options,
+        .seed = spec->seed,
+    };
 }
 
 static void rig_fini(struct sampler_rig *rig)

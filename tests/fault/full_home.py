@@ -167,6 +167,52 @@ def failed_saves_run_again(lab, disk, error):
     equal([file["size"] for file in lab.json("artifacts", "s")], [6000000] * 2)
 
 
+# Only the first trial fails on a file that follows it.
+FAILS_LATE = """import os, sys, time
+def wait(name):
+    while not os.path.exists(f"{sys.argv[1]}/{name}"):
+        time.sleep(0.05)
+x = sys.argv[2]
+if os.environ["WINNOW_ATTEMPT"] == "1":
+    print(x, file=open(sys.argv[1] + "/started", "a"), flush=True)
+    wait("gate")
+    path = os.environ["WINNOW_TMP" if x == "2" else "WINNOW_CHECKPOINT_DIR"] + "/last.pt"
+    try:
+        with open(path, "wb") as file:
+            file.write(bytes(6000000))
+    except OSError:
+        os.remove(path)
+        print(x, file=open(sys.argv[1] + "/failed", "a"), flush=True)
+        wait("exit" + x)
+        raise
+print("value=1")
+"""
+
+
+def space_returns_before_the_exit(lab):
+    disk = HomeDisk(lab, "32M")
+    lab.write("p/t.py", FAILS_LATE)
+    lab.write("p/s.yaml", f"""sweep: 1
+name: s
+command: python3 t.py {lab.folder} {{x}}
+objective: {{metric: value}}
+space: {{x: {{choice: [1, 2]}}}}
+search: {{sampler: grid}}
+run: {{checkpoint: auto, resources: {{cpus: 0}}}}
+""")
+    run = lab.start("run", "p/s.yaml", *RUN[2:])
+    wait_for("two trials", lambda: len(lab.lines("started")) == 2)
+    disk.fill("ENOSPC")
+    lab.write("gate", "")
+    wait_for("both failures", lambda: len(lab.lines("failed")) == 2)
+    disk.make_space()
+    lab.write("exit1", "")
+    run.wait_err("a trial failed while the disk was full")
+    lab.write("exit2", "")
+    equal(run.wait(), 0, run.err())
+    equal(lab.counts()["finished"], 2)
+
+
 def interrupted_while_waiting(lab):
     disk = HomeDisk(lab, "32M")
     gated(lab, before=MODEL)
@@ -233,4 +279,4 @@ main(*variants(keeps_results_and_continues), *variants(commands_without_a_coordi
      removal_behind_a_waiting_write, lost_results_are_reported, pending_files_arrive_later,
      lost_files_are_reported, every_call_names_a_quota, resume_delivers_pending_files,
      *variants(failed_saves_run_again)[:2], interrupted_while_waiting, stopped_while_starting,
-     stopped_while_starting_an_edit)
+     stopped_while_starting_an_edit, space_returns_before_the_exit)

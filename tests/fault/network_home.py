@@ -166,24 +166,18 @@ def make_old_home(lab, env):
 @on_nodes
 def an_old_home_is_found_and_moved(lab, first, second):
     home = make_old_home(lab, first)
-    before = lab.json("trials", env=first)
+    before = lab.json("trials", "--home", home, env=first)
+    # As `--pool` left it. Commands must not take it for a coordinator to connect to.
+    os.chmod(lab.write(".winnow/access", "# winnow coordinator at tcp://127.0.0.1:1\n"), 0o600)
     for words in (RUN, ("coordinator", "--http", "none"), ("ls",)):
-        refused = lab.winnow(*words, status=1, env=second)
-        assert f"host {os.uname().nodename}: run winnow move-home" in refused.err, refused
+        refused = lab.winnow(*words, status=1, env=first)
+        assert "run winnow move-home" in refused.err, refused
     lab.winnow("move-home", env=first)
     assert not os.path.exists(home)
     equal(lab.json("trials", env=second), before)
     lab.winnow("doctor", env=second)
     lab.winnow(*RUN, env=second)
     equal(len(lab.lines("starts")), 4, "starts")
-
-
-@on_nodes
-def an_old_access_file_prevents_a_second_sweep(lab, first, second):
-    os.chmod(lab.write(".winnow/access", "# winnow coordinator at tcp://login7:40001\n"), 0o600)
-    assert "host login7" in lab.winnow(*RUN, status=1, env=second).err
-    lab.write("go", "")
-    lab.winnow(*RUN, "--home", ".winnow", env=second)
 
 
 @on_nodes
@@ -211,5 +205,5 @@ main(standby_replaces_a_frozen_coordinator,
      a_command_on_another_node_serves_its_page,
      another_node_continues, attached_and_stopped_from_another_node,
      a_frozen_coordinator_hides_nothing, an_old_home_is_found_and_moved,
-     an_old_access_file_prevents_a_second_sweep, a_backup_continues_but_an_exported_home_does_not,
+     a_backup_continues_but_an_exported_home_does_not,
      a_damaged_journal_is_an_error)

@@ -2,13 +2,14 @@
 """`rm` and `gc` return a sweep's space, also on a full disk and after a kill."""
 
 import os
+import shutil
 import sys
 import time
 from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 import small_disk  # noqa: E402
-from lab import equal, grid, main  # noqa: E402
+from lab import equal, grid, main, repo  # noqa: E402
 
 POINT_BYTES = 20  # at least, in the database or the journal
 
@@ -70,8 +71,28 @@ def without_room_for_a_snapshot(lab, disk):
     equal(lab.winnow("gc").err, "")
 
 
+def older_home_on_a_full_disk(lab):
+    """Neither the cache nor the temporary directory has space for a migrated copy."""
+    lab.spoiled = True  # the fixture has no files
+    disk = small_disk.SmallDisk(lab.path("small"), "20M")
+    for name in "WINNOW_HOME", "TMPDIR", "XDG_CACHE_HOME":
+        lab.env[name] = lab.path("small", name)
+        os.mkdir(lab.env[name], 0o700)
+    lab.home = lab.env["WINNOW_HOME"]
+    shutil.copy(repo("tests/fixtures/stores/valid/v7-cut.db"), lab.home + "/store.db")
+    reserve = Path(lab.home, "reserve")
+    reserve.write_bytes(bytes(6 << 20))
+    disk.fill()
+    equal([sweep["name"] for sweep in lab.json("ls")], ["cut"])
+    lab.winnow("gc", "--dry-run")
+    equal(reserve.stat().st_size, 6 << 20, "the reserve after reading")
+    assert "migrated the home" in lab.winnow("gc").err
+    equal(len(lab.json("trials", "cut")), 12)
+
+
 small_disk.enter()
-main(lambda lab: check_removal(lab, on_a_full_disk, 60000),
+main(older_home_on_a_full_disk,
+     lambda lab: check_removal(lab, on_a_full_disk, 60000),
      lambda lab: check_removal(lab, with_kills, 1000),
      lambda lab: check_removal(lab, beside_a_coordinator, 1000),
      lambda lab: check_removal(lab, on_a_full_disk, 1000, is_shared=True),

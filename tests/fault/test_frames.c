@@ -65,12 +65,12 @@ static enum err_code receive(const uint8_t *data, size_t len)
         codec_decoder_create(MSG_FROM_AGENT | MSG_FROM_COORDINATOR | MSG_FROM_CLIENT);
     struct wire wire = { .lease_ms = 1, .home_id = "" };
     struct codec_message message;
-    struct err err = { 0 };
+    struct err err = {};
     asked = 0;
     enum err_code decoded = codec_decode(decoder, data, len, &message, &err);
     enum err_code code = decoded;
     if (code == ERR_OK && msg_info(message.type)->from == MSG_FROM_AGENT) {
-        struct event event = { 0 };
+        struct event event = {};
         code = wire_event(&wire, &message, NULL, &event, &err);
     } else if (code == ERR_OK) {
         struct wire_in in;
@@ -107,9 +107,8 @@ static size_t corpus_load(struct frame *frames)
     return len;
 }
 
-static void test_spoilt_frames_ask_for_little(void **state)
+static void test_spoilt_frames_ask_for_little(void **)
 {
-    UNUSED(state);
     struct frame frames[FRAMES_MAX];
     struct rng rng = rng_stream(1, 0, str_from("frames"), RNG_ORDER);
     size_t len = corpus_load(frames);
@@ -153,9 +152,8 @@ put_envelope(uint8_t *at, uint32_t body_number, const uint8_t *body, size_t body
 }
 
 /* As many of the smallest parts as fit: each costs two bytes on the wire. */
-static void test_frames_full_of_empty_parts(void **state)
+static void test_frames_full_of_empty_parts(void **)
 {
-    UNUSED(state);
     AUTO_FREE uint8_t *body = mem_alloc(FRAME_MAX);
     AUTO_FREE uint8_t *frame = mem_alloc(FRAME_MAX + 64);
     size_t stopped = 0;
@@ -173,9 +171,8 @@ static void test_frames_full_of_empty_parts(void **state)
 }
 
 /* A field says that it is longer than everything. */
-static void test_lengths_that_lie(void **state)
+static void test_lengths_that_lie(void **)
 {
-    UNUSED(state);
     static const uint64_t lengths[] = { 1u << 20, UINT32_MAX, INT64_MAX, UINT64_MAX };
     uint8_t body[32];
     uint8_t frame[128];

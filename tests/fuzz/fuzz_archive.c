@@ -28,7 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char dir[] = "/dev/shm/winnow-fuzz-XXXXXX";
     struct package_limits limits = { .bytes_max = 100000, .files_max = 50 };
-    struct err err = { 0 };
+    struct err err = {};
     if (mkdtemp(dir) == NULL) {
         abort();
     }

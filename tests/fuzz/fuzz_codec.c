@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct codec_decoder *decoder =
         codec_decoder_create(MSG_FROM_AGENT | MSG_FROM_COORDINATOR | MSG_FROM_CLIENT);
     struct codec_message message;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = codec_decode(decoder, data, size, &message, &err);
     ASSERT(code == ERR_OK || err.msg[0] != '\0');
     if (code == ERR_OK) {

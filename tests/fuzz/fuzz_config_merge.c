@@ -14,11 +14,11 @@ static void merge_twice(const char *name,
                         const struct config_change *changes,
                         size_t len)
 {
-    AUTO_CONFIG_FILE struct config_file file = { 0 };
-    AUTO_CONFIG_FILE struct config_file again = { 0 };
+    AUTO_CONFIG_FILE struct config_file file = {};
+    AUTO_CONFIG_FILE struct config_file again = {};
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(4096);
     AUTO_STRBUF struct strbuf merged = STRBUF_INIT(SIZE_MAX / 2);
-    struct err err = { 0 };
+    struct err err = {};
     if (config_file_open(&file, name, bytes, &err) == ERR_OK) {
         config_file_names(&file, &names);
     }

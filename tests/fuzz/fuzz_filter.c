@@ -11,8 +11,8 @@
 
 static void try_filter(enum filter_of of, struct str text)
 {
-    AUTO_FILTER struct filter first = { .clauses = { 0 } };
-    AUTO_FILTER struct filter second = { .clauses = { 0 } };
+    AUTO_FILTER struct filter first = { .clauses = {} };
+    AUTO_FILTER struct filter second = { .clauses = {} };
     AUTO_STRBUF struct strbuf once = STRBUF_INIT(16 * FILTER_BYTES_MAX);
     AUTO_STRBUF struct strbuf twice = STRBUF_INIT(16 * FILTER_BYTES_MAX);
     if (filter_parse(of, text, &first, NULL) != ERR_OK) {
@@ -30,8 +30,8 @@ static void try_filter(enum filter_of of, struct str text)
 
 static void try_order(enum filter_of of, struct str text)
 {
-    AUTO_FILTER_ORDER struct filter_order first = { .keys = { 0 } };
-    AUTO_FILTER_ORDER struct filter_order second = { .keys = { 0 } };
+    AUTO_FILTER_ORDER struct filter_order first = { .keys = {} };
+    AUTO_FILTER_ORDER struct filter_order second = { .keys = {} };
     AUTO_STRBUF struct strbuf once = STRBUF_INIT(16 * FILTER_BYTES_MAX);
     if (filter_order_parse(of, text, &first, NULL) != ERR_OK) {
         return;

@@ -9,7 +9,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *value = NULL;
     if (json_parse((const char *)data, size, &value, &err) != ERR_OK) {
         ASSERT(err.msg[0] != '\0');

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct link_frame frame;
     struct link_read *hold = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (link_read(data, size, &frame, &hold, &err) != ERR_OK) {
         ASSERT(err.msg[0] != '\0');
         return 0;

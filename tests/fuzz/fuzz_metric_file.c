@@ -17,7 +17,7 @@ static void read_as(enum metric_file_kind kind, struct str bytes)
 {
     struct metric_file *file = metric_file_create(kind, "x/");
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     struct metric_sink sink = { .names = names, .points = &points, .time_ms = TIME_MS };
     size_t half = bytes.len / 2;
     for (int round = 0; round < 2; round++) {

@@ -54,8 +54,8 @@ read_lines(struct str text, bool shapeless, struct metric_points *points)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str text = str_from_n((const char *)data, size);
-    struct metric_points points = { 0 };
-    struct metric_points slow = { 0 };
+    struct metric_points points = {};
+    struct metric_points slow = {};
     struct metric_names *names = read_lines(text, false, &points);
     struct metric_names *slow_names = read_lines(text, true, &slow);
     ASSERT(points.items.len == slow.items.len);

@@ -43,8 +43,8 @@ static void compare_points(const struct metric_batch *quick, const json_t *metri
 /* `rest` is the request without its metrics. */
 static void compare(const struct metric_batch *quick, json_t *rest, json_t *whole)
 {
-    struct err err_rest = { 0 };
-    struct err err_whole = { 0 };
+    struct err err_rest = {};
+    struct err err_whole = {};
     enum err_code code = endpoint_check(EP_RUN_LOG_BATCH, rest, &err_rest);
     if (code == ERR_OK) {
         code = endpoint_check_batch(rest, quick->points.len, &err_rest);

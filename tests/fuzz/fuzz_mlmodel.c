@@ -27,7 +27,7 @@ static void read_booster(const struct mlmodel *model, struct str file)
     CLEANUP(booster_input_fini) struct booster_input input = { .booster = NULL };
     AUTO_JSON json_t *head = NULL;
     AUTO_FREE double *cells = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (booster_read(model, file, &booster, &err) != ERR_OK) {
         ASSERT(err.msg[0] != '\0');
         return;
@@ -56,7 +56,7 @@ static void read_single_file(struct str file)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     read_single_file(str_from_n((const char *)data, size));
     enum err_code code =

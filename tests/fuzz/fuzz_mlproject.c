@@ -10,14 +10,9 @@
 
 #include <string.h>
 
-static enum err_code no_suggest(const struct suggest_request *request,
-                                double *x_out,
-                                uint64_t *cursor_out,
-                                struct err *err)
+static enum err_code
+no_suggest(const struct suggest_request *, double *, uint64_t *, struct err *err)
 {
-    UNUSED(request);
-    UNUSED(x_out);
-    UNUSED(cursor_out);
     return err_set(err, ERR_NOTFOUND, "none");
 }
 
@@ -34,8 +29,8 @@ static const char sweep[] = "sweep: 1\nname: f\nproject: {path: .}\n"
 /* The same bytes as the files that an MLproject file names. */
 static void read_environment(const char *text, size_t len)
 {
-    struct env_python python = { 0 };
-    struct err err = { 0 };
+    struct env_python python = {};
+    struct err err = {};
     struct strbuf line = STRBUF_INIT(LINE_BYTES_MAX);
     struct str rest = str_from_n(text, len);
     if (env_parse_python(text, len, "m", &python, &err) != ERR_OK) {
@@ -62,7 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .samplers = &registry,
     };
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (size > 0) {
         read_environment((const char *)data, size);
     }
@@ -72,7 +67,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     for (size_t i = 0; i < 2; i++) {
         double x[] = { i == 0 ? 0.25 : 0.75, 1.0 };
-        struct argv argv = { 0 };
+        struct argv argv = {};
         space_prune(spec->space, x);
         if (command_expand(spec->command, spec->space, x, NULL, &argv, NULL)
             == ERR_OK) {

@@ -35,7 +35,7 @@ static struct sweep_spec *make_spec(void)
 
 static void look_at_row(const struct point_columns *columns, const json_t *row)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *params = NULL;
     double x[16];
     double value = 0;
@@ -60,7 +60,7 @@ static void look_at_row(const struct point_columns *columns, const json_t *row)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     AUTO_STRBUF struct strbuf copy = STRBUF_INIT(size);
-    struct err err = { 0 };
+    struct err err = {};
     strbuf_add(&copy, data, size);
     struct str text = { strbuf_cstr(&copy), size };
     if (!str_is_utf8(text) || memchr(data, 0, size) != NULL) {
@@ -69,7 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     AUTO_SWEEP_SPEC struct sweep_spec *spec = make_spec();
     AUTO_POINTS_FILE struct points_file file = { .is_json = false };
     AUTO_POINT_COLUMNS struct point_columns columns = { .spec = spec };
-    struct map_str known = { 0 };
+    struct map_str known = {};
     point_columns_known(spec, &known);
     enum err_code code = points_file_parse(text, &known, NULL, &file, &err);
     map_str_fini(&known);

@@ -60,7 +60,7 @@ static void check_rows(const struct work *work, bool csv)
 /* `score --params` checks them first; a request must then agree, or cause a warning. */
 static void check_params(const struct mlmodel *model, struct str json)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct str value = { .len = 0 };
     enum err_code checked = request_check_params(model, json, NULL, &err);
     ASSERT(checked == ERR_OK || err.msg[0] != '\0');
@@ -81,7 +81,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size == 0) {
         return 0;
     }
-    struct err err = { 0 };
+    struct err err = {};
     struct work work = { .head = NULL };
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     enum err_code code =

@@ -9,14 +9,9 @@
 
 #include <string.h>
 
-static enum err_code no_suggest(const struct suggest_request *request,
-                                double *x_out,
-                                uint64_t *cursor_out,
-                                struct err *err)
+static enum err_code
+no_suggest(const struct suggest_request *, double *, uint64_t *, struct err *err)
 {
-    UNUSED(request);
-    UNUSED(x_out);
-    UNUSED(cursor_out);
     return err_set(err, ERR_NOTFOUND, "none");
 }
 
@@ -47,7 +42,7 @@ parse(const char *text, size_t len, struct sweep_spec **spec_out, struct err *er
 static void expand(const struct sweep_spec *spec)
 {
     double *AUTO_FREE x = mem_alloc_array(spec->space->len, sizeof *x);
-    struct argv argv = { 0 };
+    struct argv argv = {};
     for (size_t i = 0; i < spec->space->len; i++) {
         x[i] = space_snap(spec->space, i, spec->space->params[i].low);
     }
@@ -63,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sweep_spec *spec = NULL;
     struct sweep_spec *again = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     const char *text = (const char *)data;
     if (parse(text, size, &spec, &err) != ERR_OK) {
         ASSERT(err.code != ERR_OK && err.msg[0] != '\0');

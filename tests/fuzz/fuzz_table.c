@@ -50,7 +50,7 @@ static void read_typed_rows(struct table_reader *table)
 {
     AUTO_STRBUF struct strbuf json = STRBUF_INIT(SIZE_MAX / 2);
     for (bool found = true; found;) {
-        struct err err = { 0 };
+        struct err err = {};
         size_t at = table->csv.at;
         if (table_reader_next(table, &found, &err) != ERR_OK) {
             ASSERT(err.msg[0] != '\0');
@@ -72,7 +72,7 @@ static void read_table(struct str bytes, unsigned variant)
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_STRBUF struct strbuf warnings = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_TABLE_READER struct table_reader table = { .cells = NULL };
-    const struct map_str known = { 0 };
+    const struct map_str known = {};
     const struct table_options options = { .decimal = "\0.,"[variant % 3] };
     const struct table_config config = { &options, &known, variant % 2 == 1 };
     strbuf_add_str(&text, bytes);
@@ -119,7 +119,7 @@ static bool is_same(const struct agent_point *a, const struct agent_point *b)
 static void read_file(struct str bytes)
 {
     struct metric_names *names[2] = { metric_names_create(), metric_names_create() };
-    struct metric_points points[2] = { 0 };
+    struct metric_points points[2] = {};
     for (size_t i = 0; i < 2; i++) {
         struct metric_file *file = metric_file_create(METRIC_FILE_TABLE, "");
         struct metric_sink sink = { names[i], &points[i], 5, "table" };

@@ -13,16 +13,15 @@
 /* Separates the records of an input. */
 #define SEPARATOR '\xff'
 
-static void on_config(void *ctx, const char *name, const char *value)
+static void on_config(void *, const char *name, const char *value)
 {
-    UNUSED(ctx);
     ASSERT(metric_name_is_valid(str_from(name)));
     ASSERT(value != NULL);
 }
 
 static void check_points(struct metric_points *points)
 {
-    struct map_str newest = { 0 };
+    struct map_str newest = {};
     for (size_t i = 0; i < points->items.len; i++) {
         struct agent_point *point = &points->items.ptr[i];
         const struct agent_point *before =
@@ -38,7 +37,7 @@ static bool read_as(enum wandb_file_kind kind, struct str bytes)
 {
     struct wandb_curves *curves = wandb_curves_create();
     struct wandb_file *file = wandb_file_create(kind, curves, on_config, NULL);
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     struct metric_sink sink = { .names = metric_names_create(), .points = &points };
     size_t half = bytes.len / 2;
     bool intact = wandb_file_feed(file, str_sub(bytes, 0, half), &sink)

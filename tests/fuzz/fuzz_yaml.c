@@ -9,7 +9,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_YAML struct yaml_node *root = NULL;
     if (yaml_parse((const char *)data, size, "f", &root, &err) == ERR_OK) {
         ASSERT(yaml_equal(root, root));

@@ -4,6 +4,8 @@
  * that gcc builds and sanitizers see the corpora too. */
 #include "tests/fuzz/fuzz.h"
 
+#include "base/minmax.h"
+
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,7 +33,7 @@ static void run_copy(const uint8_t *data, size_t size)
 static void run_mutations(uint8_t *data, size_t size)
 {
     static const uint8_t bytes[] = { 0x00, 0xFF, '"', '{', '[', '\n', ' ', '9', '-' };
-    size_t limit = size < MUTATED_BYTES_MAX ? size : MUTATED_BYTES_MAX;
+    size_t limit = MIN_OF(size, MUTATED_BYTES_MAX);
     for (size_t i = 0; i < limit; i++) {
         run_copy(data, i);
         uint8_t saved = data[i];

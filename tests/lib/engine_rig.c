@@ -9,14 +9,14 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "tests/lib/test.h"
 
 static enum err_code counting_suggest(const struct suggest_request *request,
                                       double *x_out,
                                       uint64_t *cursor_out,
-                                      struct err *err)
+                                      struct err *)
 {
-    UNUSED(err);
     for (size_t i = 0; i < request->space->len; i++) {
         x_out[i] = space_snap(request->space, i, (double)request->trial);
     }
@@ -36,10 +36,9 @@ static const struct sampler_ops counting = {
 static enum err_code learning_suggest(const struct suggest_request *request,
                                       double *x_out,
                                       uint64_t *cursor_out,
-                                      struct err *err)
+                                      struct err *)
 {
     double known = 1000 * (double)request->history_len + 10 * (double)request->open_len;
-    UNUSED(err);
     for (size_t i = 0; i < request->space->len; i++) {
         x_out[i] = space_snap(request->space, i, known + request->options[0]);
     }
@@ -257,7 +256,7 @@ static void give_curve(void *ctx, const struct engine_curve *curve);
 
 void rig_step(struct rig *rig, struct event event)
 {
-    struct effects effects = { 0 };
+    struct effects effects = {};
     size_t asked = rig->suggests.len;
     event.now = mono_from_ms(rig->now_ms);
     event.wall = (struct wall){ rig->now_ms + rig->wall_ahead_ms };
@@ -276,7 +275,7 @@ void rig_step(struct rig *rig, struct event event)
 void rig_advance_heard(struct rig *rig, uint64_t peer, int64_t ms)
 {
     for (; ms > 0; ms -= RIG_LEASE_MS / 3) {
-        rig_advance(rig, ms < RIG_LEASE_MS / 3 ? ms : RIG_LEASE_MS / 3);
+        rig_advance(rig, MIN_OF(ms, RIG_LEASE_MS / 3));
         rig_step(rig, (struct event){ .kind = EV_HEARTBEAT, .peer = peer });
     }
 }
@@ -289,7 +288,7 @@ void rig_advance(struct rig *rig, int64_t ms)
 
 static void replay(struct rig *rig, const struct record *record)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (engine_replay(rig->engine, record, &err) != ERR_OK) {
         fail_msg("replay: %s", err.msg);
     }
@@ -315,8 +314,8 @@ void rig_restart(struct rig *rig)
 static void give_curve(void *ctx, const struct engine_curve *curve)
 {
     const struct rig *rig = ctx;
-    VEC(int64_t) steps = { 0 };
-    VEC(double) values = { 0 };
+    VEC(int64_t) steps = {};
+    VEC(double) values = {};
     if (rig->on_curve != NULL) {
         rig->on_curve(rig->curve_ctx, curve);
     }
@@ -517,7 +516,7 @@ size_t rig_records(const struct rig *rig, enum record_kind kind)
 struct sweep_summary rig_summary(const struct rig *rig, const char *ref)
 {
     uint32_t key = 0;
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(engine_find_sweep(rig->engine, ref, &key, &err), ERR_OK);
     struct sweep_summary summary;
     engine_summary(rig->engine, key, &summary);

@@ -331,14 +331,11 @@ static void on_message(struct fake_agent *agent, const struct codec_message *msg
 
 /* ---- transport ---- */
 
-static void
-on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id)
+static void on_recv(void *ctx, uint64_t, const uint8_t *data, size_t len, const char *)
 {
     struct fake_agent *agent = ctx;
     struct codec_message msg;
-    struct err err = { 0 };
-    UNUSED(peer);
-    UNUSED(user_id);
+    struct err err = {};
     enum err_code code = codec_decode(agent->decoder, data, len, &msg, &err);
     ASSERT(code == ERR_OK);
     on_message(agent, &msg);
@@ -351,10 +348,9 @@ static void on_peer_up(void *ctx, uint64_t peer)
     send_hello(agent);
 }
 
-static void on_peer_down(void *ctx, uint64_t peer)
+static void on_peer_down(void *ctx, uint64_t)
 {
     struct fake_agent *agent = ctx;
-    UNUSED(peer);
     agent->peer = 0;
 }
 

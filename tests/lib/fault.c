@@ -21,10 +21,8 @@ bool fault_hit(struct fault *fault)
            && (fault->repeat < 0 || call < fault->after + fault->repeat);
 }
 
-void test_assert_hook(const char *expr, const char *file, int line)
+void test_assert_hook(const char *expr, const char *, int)
 {
-    UNUSED(file);
-    UNUSED(line);
     test_abort_expr = expr;
     longjmp(test_abort_jump, 1); /* NOLINT(cert-err52-cpp): the hook must not return */
 }

@@ -310,10 +310,11 @@ def grid(name, x=3, y=4, script="echo value=$(({x} * 10 + {y}))", more=""):
     test's own folder, where everything writes at once."""
     if "project:" not in more:
         more = "project: {package: false}\n" + more
+    unchecked = "" if "{x}" in script and "{y}" in script else "  # reads WINNOW_PARAMS"
     return f"""sweep: 1
 name: {name}
 command: [sh, -c, {json.dumps(script)}]
-objective: {{metric: value, goal: max}}
+objective: {{metric: value, goal: max}}{unchecked}
 space:
   x: {{int: [1, {x}]}}
   y: {{int: [1, {y}]}}

@@ -8,7 +8,7 @@ imports it and calls `allocate`. The state is a directory of files, named by $MO
     use-GPU-PID    MiB that the process holds for as long as it lives
     broken-GPU     every program fails on that GPU
     hidden         nvidia-smi lists no processes, as in a container or WSL2
-    hanging        nvidia-smi never responds
+    hanging        nvidia-smi does not respond while this exists
     log            a line for each allocation: its GPU, or `cpu`
     calls          a line for each start of nvidia-smi: its process id
 """
@@ -100,7 +100,8 @@ def print_gpu(gpu, options):
     elif "--query-gpu" in options:
         fields = {"index": gpu, "uuid": uuid(gpu), "name": "Mock GPU", "power.draw": "70.00",
                   "utilization.gpu": 30 if used else 0, "memory.total": TOTAL_MIB,
-                  "memory.used": used, "memory.free": TOTAL_MIB - used}
+                  "memory.used": used, "memory.free": TOTAL_MIB - used,
+                  "compute_mode": "Default"}
         print(*(fields[name] for name in options["--query-gpu"].split(",")), sep=", ")
     elif not os.path.exists(state("hidden")):
         for pid, mib in held.items():

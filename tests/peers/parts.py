@@ -87,6 +87,7 @@ PARTS = {
     "wandb-loggers": gate_part(f"{WANDB} {LIGHTNING} {TRAINER}", "wandb_loggers.check_all"),
     "hydra": sweep_part("hydra", HYDRA),
     "hydra-sweeper": sweep_part("hydra-sweeper", HYDRA),
+    "hydra-convert": gate_part("hydra-core", "hydra_convert.check_all"),
     "hydra-model": model_part("hydra", HYDRA),
     "mlflow-model": model_part("mlflow", "mlflow scikit-learn"),
     "wandb-model": model_part("wandb", f"{WANDB} scikit-learn"),

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The whole cluster under a virtual clock; see docs/internals/simulation.md.
 add_library(sim_objects OBJECT
-  bundles.c commands.c coord.c derive.c digest.c disk.c faults.c folder.c frames.c home.c lab.c main.c matrix.c net.c node.c
-  oracle.c oracle_aside.c oracle_checkpoint.c oracle_end.c oracle_holds.c oracle_hosts.c oracle_jobs.c oracle_keep.c oracle_lab.c oracle_population.c oracle_promote.c oracle_records.c oracle_returns.c oracle_runs.c oracle_stop.c
+  bundles.c commands.c coord.c derive.c digest.c disk.c faults.c files.c folder.c frames.c home.c lab.c main.c matrix.c net.c node.c
+  oracle.c oracle_aside.c oracle_checkpoint.c oracle_end.c oracle_files.c oracle_holds.c oracle_hosts.c oracle_jobs.c oracle_keep.c oracle_lab.c oracle_packing.c oracle_population.c oracle_promote.c oracle_records.c oracle_returns.c oracle_runs.c oracle_stop.c
   outage.c plan.c posted.c prep.c proc.c receive.c sim.c site.c spool.c storage.c takeover.c trial_model.c users.c vfs.c
   workload.c)
 target_link_libraries(sim_objects PUBLIC samplers pruners agent agent_core coordinator store base_sys
@@ -10,7 +10,8 @@ target_link_libraries(sim_objects PUBLIC samplers pruners agent agent_core coord
 add_executable(winnow-sim)
 target_link_libraries(winnow-sim PRIVATE sim_objects)
 # One trial's saves.
-add_library(sim_saves_objects OBJECT saves/attempt.c saves/disk.c saves/main.c saves/oracle.c saves/program.c)
+add_library(sim_saves_objects OBJECT saves/attempt.c saves/disk.c saves/main.c saves/model.c
+  saves/oracle.c saves/program.c)
 target_link_libraries(sim_saves_objects PUBLIC agent)
 add_executable(winnow-sim-saves)
 target_link_libraries(winnow-sim-saves PRIVATE sim_saves_objects)

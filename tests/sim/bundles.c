@@ -137,9 +137,8 @@ static void show_oracle(struct sim *sim)
 
 static void on_scan(struct sim *sim, uint64_t life, uint64_t unused);
 
-static void on_read(struct sim *sim, uint64_t life, uint64_t unused)
+static void on_read(struct sim *sim, uint64_t life, uint64_t)
 {
-    UNUSED(unused);
     struct bundles *bundles = sim->bundles;
     if (!is_alive(sim, life)) {
         return;
@@ -161,9 +160,8 @@ static void on_read(struct sim *sim, uint64_t life, uint64_t unused)
     }
 }
 
-static void on_committed(struct sim *sim, uint64_t life, uint64_t unused)
+static void on_committed(struct sim *sim, uint64_t life, uint64_t)
 {
-    UNUSED(unused);
     struct bundles *bundles = sim->bundles;
     if (!is_alive(sim, life)) {
         return;
@@ -197,9 +195,8 @@ void bundles_ack(struct sim *sim, const struct message *message)
     }
 }
 
-static void on_scan(struct sim *sim, uint64_t life, uint64_t unused)
+static void on_scan(struct sim *sim, uint64_t life, uint64_t)
 {
-    UNUSED(unused);
     struct bundles *bundles = sim->bundles;
     if (!is_alive(sim, life)) {
         return;

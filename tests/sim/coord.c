@@ -84,7 +84,7 @@ struct coord *coord_create(struct sim *sim)
 {
     struct coord *coord = mem_alloc(sizeof *coord);
     coord->rng = sim_stream(sim, "coord", 0);
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = storage_create(sim->plan.store, sim_stream(sim, "home", 0),
                                         &coord->storage, &err);
     SIM_CHECK(sim, code == ERR_OK, "home: %s", err.msg);
@@ -149,16 +149,16 @@ static void make_durable(struct sim *sim, struct record *const *records, size_t 
     struct coord *coord = sim->coord;
     sim->totals.commits++;
     for (size_t i = 0; i < len; i++) {
-        struct err err = { 0 };
+        struct err err = {};
         oracle_committed(sim, records[i]);
         enum err_code code = engine_replay(coord->shadow, records[i], &err);
         SIM_CHECK(sim, code == ERR_OK, "a committed record does not fit: %s", err.msg);
     }
+    storage_check_commit(coord->storage, sim);
 }
 
-static void on_start(struct sim *sim, uint64_t life, uint64_t unused)
+static void on_start(struct sim *sim, uint64_t life, uint64_t)
 {
-    UNUSED(unused);
     if (sim->coord->life == life && !sim->coord->up) {
         coord_start(sim);
     }
@@ -177,7 +177,7 @@ static void start_later(struct sim *sim)
 static void disk_dies(struct sim *sim)
 {
     struct coord *coord = sim->coord;
-    struct err err = { 0 };
+    struct err err = {};
     struct storage_death death = { .records = coord->batch,
                                    .len = coord->batch_len,
                                    .told = coord->failed,
@@ -249,7 +249,7 @@ static void on_tick(struct sim *sim, uint64_t life, uint64_t tick_ns)
 static void arm_tick(struct sim *sim)
 {
     struct coord *coord = sim->coord;
-    struct mono deadline = { 0 };
+    struct mono deadline = {};
     if (!engine_deadline(coord->engine, &deadline)) {
         return;
     }
@@ -365,7 +365,7 @@ static void step(struct sim *sim, const struct event *event)
     if (!coord->up || coord->dying) {
         return;
     }
-    struct effects effects = { 0 };
+    struct effects effects = {};
     engine_step(coord->engine, event, &effects);
     storage_curves(coord->storage, coord->engine);
     engine_check(coord->engine);
@@ -418,7 +418,7 @@ static void compare_shadow(struct sim *sim, const char *when)
 static enum err_code commit(struct sim *sim)
 {
     struct coord *coord = sim->coord;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = storage_commit(coord->storage, sim->now_ns, coord->batch,
                                         coord->batch_len, &err);
     bool excused = code == ERR_FULL || code == ERR_IO;
@@ -441,9 +441,8 @@ static void disk_is_full(struct sim *sim)
     sim_in_ms(sim, 1000, on_disk, coord->life, 0);
 }
 
-static void on_disk(struct sim *sim, uint64_t life, uint64_t unused)
+static void on_disk(struct sim *sim, uint64_t life, uint64_t)
 {
-    UNUSED(unused);
     struct coord *coord = sim->coord;
     if (!coord->up || coord->life != life) {
         return;
@@ -508,7 +507,7 @@ replay_record(void *ctx, const struct record *record, struct err *err)
 static bool open_disk(struct sim *sim)
 {
     struct coord *coord = sim->coord;
-    struct err err = { 0 };
+    struct err err = {};
     struct record *const *last = NULL;
     size_t last_len = 0;
     enum err_code code = storage_open(coord->storage, &err);
@@ -529,7 +528,7 @@ static bool open_disk(struct sim *sim)
 void coord_start(struct sim *sim)
 {
     struct coord *coord = sim->coord;
-    struct err err = { 0 };
+    struct err err = {};
     coord->life++;
     sim->totals.restarts++;
     TRACE(sim, "coordinator starts, life %llu", coord->life);
@@ -669,7 +668,7 @@ void coord_audit(struct sim *sim)
 {
     AUTO_STRBUF struct strbuf findings = STRBUF_INIT(4096);
     uint64_t points = 0;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = derive_again(sim->coord->storage, &err);
     SIM_CHECK(sim, code == ERR_OK, "replay --check: %s", err.msg);
     if (!storage_is_real(sim->coord->storage)) {
@@ -732,9 +731,8 @@ void coord_power_loss(struct sim *sim, uint32_t boundaries)
     coord_kill(sim, boundaries);
 }
 
-static void on_stop_limit(struct sim *sim, uint64_t life, uint64_t unused)
+static void on_stop_limit(struct sim *sim, uint64_t life, uint64_t)
 {
-    UNUSED(unused);
     if (sim->coord->up && sim->coord->life == life) {
         die(sim);
     }
@@ -754,10 +752,8 @@ void coord_stop(struct sim *sim)
     settle(sim);
 }
 
-static void on_disk_well(struct sim *sim, uint64_t a, uint64_t b)
+static void on_disk_well(struct sim *sim, uint64_t, uint64_t)
 {
-    UNUSED(a);
-    UNUSED(b);
     storage_mend(sim->coord->storage);
 }
 

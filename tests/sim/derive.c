@@ -16,20 +16,18 @@ struct derive {
     struct err *err; /* the first difference */
 };
 
-static enum err_code on_sweep(void *ctx, const struct record *record, struct err *err)
+static enum err_code on_sweep(void *ctx, const struct record *record, struct err *)
 {
     struct derive *derive = ctx;
-    UNUSED(err);
     if (record->kind == REC_SWEEP_CREATED) {
         vec_push(&derive->sweeps, record->as.sweep_created.run_id);
     }
     return ERR_OK;
 }
 
-static enum err_code on_record(void *ctx, const struct record *record, struct err *err)
+static enum err_code on_record(void *ctx, const struct record *record, struct err *)
 {
     struct derive *derive = ctx;
-    UNUSED(err);
     for (size_t i = 0; i < derive->checks.len; i++) {
         replay_check_record(derive->checks.ptr[i], record);
     }
@@ -75,7 +73,7 @@ enum err_code derive_again(struct storage *storage, struct err *err)
         code = storage_replay(storage, on_record, &derive, err);
     }
     for (size_t i = 0; i < derive.checks.len; i++) {
-        struct replay_summary summary = { 0 };
+        struct replay_summary summary = {};
         replay_check_finish(derive.checks.ptr[i], &summary);
         replay_check_destroy(derive.checks.ptr[i]);
     }

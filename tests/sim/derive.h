@@ -9,6 +9,6 @@
 #include "tests/sim/storage.h"
 
 /* ERR_CORRUPT: a decision of some sweep comes out differently; err says which. */
-enum err_code derive_again(struct storage *storage, struct err *err) MUST_USE;
+enum err_code derive_again(struct storage *storage, struct err *err);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/vec.h"
 #include "core/continuation.h"
 #include "tests/sim/keys.h"
@@ -133,10 +134,10 @@ static void live_follow(struct map_u64 *lives, const struct record *record)
         return;
     }
     live->ended &= !record_revives_attempt(record);
-    live->seq = record->seq > live->seq ? record->seq : live->seq;
+    live->seq = MAX_OF(record->seq, live->seq);
     if (record->kind == REC_LOG) {
         uint64_t end = record->as.log.offset + record->as.log.len;
-        live->log_bytes = end > live->log_bytes ? end : live->log_bytes;
+        live->log_bytes = MAX_OF(end, live->log_bytes);
     }
 }
 

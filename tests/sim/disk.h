@@ -25,10 +25,8 @@ void disk_apply(struct disk *disk, struct record *const *records, size_t len);
 typedef enum err_code (*disk_replay_fn)(void *ctx,
                                         const struct record *record,
                                         struct err *err);
-enum err_code disk_replay(const struct disk *disk,
-                          disk_replay_fn fn,
-                          void *ctx,
-                          struct err *err) MUST_USE;
+enum err_code
+disk_replay(const struct disk *disk, disk_replay_fn fn, void *ctx, struct err *err);
 
 /* Appends the points that are asked for in the order of their numbers, each once. */
 void disk_points(const struct disk *disk,

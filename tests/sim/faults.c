@@ -30,9 +30,8 @@ static uint64_t some_link(const struct sim *sim, struct rng *rng)
     return node_link(sim, some_node(sim, rng));
 }
 
-static void on_slow_over(struct sim *sim, uint64_t node, uint64_t unused)
+static void on_slow_over(struct sim *sim, uint64_t node, uint64_t)
 {
-    UNUSED(unused);
     net_slow(sim, node, 0);
 }
 
@@ -215,10 +214,8 @@ static void on_fault(struct sim *sim, uint64_t fault, uint64_t count)
     sim_in_ms(sim, next_ms(sim, (enum fault)fault, &rng), on_fault, fault, count + 1);
 }
 
-static void on_calm(struct sim *sim, uint64_t a, uint64_t b)
+static void on_calm(struct sim *sim, uint64_t, uint64_t)
 {
-    UNUSED(a);
-    UNUSED(b);
     TRACE(sim, "faults cease, count %llu", sim->totals.faults);
     sim->calm = true;
     net_mend(sim);

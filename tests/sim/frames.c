@@ -57,7 +57,7 @@ static void try_spoilt(struct sim *sim, const uint8_t *data, size_t len)
     struct frames *frames = sim->frames;
     AUTO_FREE uint8_t *copy = mem_dup(data, len);
     struct codec_message message;
-    struct err err = { 0 };
+    struct err err = {};
     for (uint64_t n = rng_below(&frames->rng, SPOILT_BYTES_MAX) + 1; n > 0; n--) {
         copy[rng_below(&frames->rng, len)] = (uint8_t)rng_u32(&frames->rng);
     }
@@ -68,7 +68,7 @@ static void try_spoilt(struct sim *sim, const uint8_t *data, size_t len)
         return;
     }
     if (msg_info(message.type)->from == MSG_FROM_AGENT) {
-        struct event event = { 0 };
+        struct event event = {};
         code = wire_event(&frames->wire_of_spoilt, &message, NULL, &event, &err);
         SIM_CHECK(sim, code == ERR_OK || err.msg[0] != '\0',
                   "frames: refused in silence");
@@ -130,7 +130,7 @@ void frames_to_coord(struct sim *sim,
     AUTO_FREE uint8_t *data = NULL;
     size_t len = 0;
     struct codec_message message;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = frame_of(identity, packet, &data, &len, &err);
     if (code == ERR_OK) {
         try_spoilt(sim, data, len);
@@ -152,7 +152,7 @@ void frames_to_agent(struct sim *sim,
     AUTO_FREE uint8_t *data = NULL;
     size_t len = 0;
     struct codec_message decoded;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = wire_pack(&frames->wire, message, &data, &len, &err);
     if (code == ERR_OK) {
         try_spoilt(sim, data, len);

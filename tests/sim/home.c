@@ -11,10 +11,14 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/provisional_hash.h"
 #include "base/sys/fsx.h"
+#include "store/claims.h"
+#include "store/query/query.h"
 #include "store/shared_home.h"
 #include "store/source.h"
 #include "store/stmt.h"
+#include "store/store_internal.h"
 #include "tests/sim/takeover.h"
 #include "tests/sim/vfs.h"
 
@@ -31,7 +35,12 @@ static const char contents_sql[] =
     " + (SELECT count(*) FROM metrics) * 10007"
     " + (SELECT coalesce(sum(seq + 1), 0) FROM attempts) * 101"
     " + (SELECT coalesce(sum(length(data)), 0) FROM log_heads) * 7"
+    " + (SELECT coalesce(sum(size), 0) FROM artifacts) * 1000000007"
+    " + (SELECT count(*) FROM file_receipts) * 13"
     " + (SELECT count(*) FROM params) + (SELECT count(*) FROM tags)";
+
+static const char files_sql[] =
+    "SELECT run, size, path = '" FILE_MODEL "', lower(hex(hash)) FROM artifacts";
 
 struct home {
     char *root;
@@ -44,7 +53,8 @@ struct home {
     int64_t contents;     /* before the batch of which nothing is known */
     bool unknown;
     bool has_last;
-    uint64_t hits; /* of the vfs when the last call began */
+    uint64_t unhashed; /* the number of such a file at the last inspection; 0: none */
+    uint64_t hits;     /* of the vfs when the last call began */
 };
 
 enum err_code home_create(struct rng rng, struct home **home_out, struct err *err)
@@ -159,6 +169,27 @@ static enum err_code checkpoint(struct home *home, struct err *err)
     return home_was_hit(home) ? ERR_OK : code;
 }
 
+/* Like coordinator/files/hasher.c, it gives a file its real hash beside the records. */
+static enum err_code
+write_batch(struct home *home, struct store_batch batch, struct err *err)
+{
+    if (home->unhashed == 0) {
+        return store_write(home->store, &batch, err);
+    }
+    AUTO_FREE char *hash = mem_printf("%064llx", (unsigned long long)home->unhashed);
+    AUTO_FREE char *provisional = file_provisional_hash(home->unhashed);
+    struct track_op *op = mem_alloc(sizeof *op);
+    *op = (struct track_op){ .endpoint = EP_ARTIFACT_KEEP,
+                             .request = json_object_with("hash", hash),
+                             .who.kind = PRINCIPAL_OWNER };
+    json_put_str(op->request, CLAIM_CONFIRM_FIELD, provisional);
+    batch.ops = &op;
+    batch.ops_len = 1;
+    enum err_code code = store_write(home->store, &batch, err);
+    track_op_destroy(op);
+    return code;
+}
+
 enum err_code home_apply(struct home *home,
                          struct record *const *records,
                          size_t len,
@@ -169,7 +200,8 @@ enum err_code home_apply(struct home *home,
         && wake_frozen(home, err) != ERR_OK) {
         return err->code;
     }
-    enum err_code code = store_apply(home->store, records, len, err);
+    enum err_code code = write_batch(
+        home, (struct store_batch){ .records = records, .records_len = len }, err);
     if (code == ERR_OK) {
         return checkpoint(home, err);
     }
@@ -197,6 +229,29 @@ enum err_code home_audit(struct home *home,
         code = look(home, "SELECT count(*) FROM metrics", &points, err);
     }
     *points_out = (uint64_t)points;
+    return code;
+}
+
+enum err_code home_inspect(struct home *home,
+                           struct strbuf *findings,
+                           stored_files *files,
+                           struct err *err)
+{
+    struct db *db = &home->store->db;
+    AUTO_STMT struct stmt row = {};
+    vfs_pause(home->vfs, true);
+    enum err_code code = audit_db(db, true, findings, err);
+    code = code == ERR_OK ? stmt_open(&row, db, files_sql, err) : code;
+    home->unhashed = 0;
+    while (code == ERR_OK && stmt_next(&row)) {
+        const struct stored_file file = { col_u64(&row, 0), col_u64(&row, 1),
+                                          col_i64(&row, 2) != 0,
+                                          !hash_is_provisional(col_text(&row, 3)) };
+        home->unhashed = file.is_hashed ? home->unhashed : file.number;
+        vec_push(files, file);
+    }
+    code = code == ERR_OK ? db_end(db, err) : code;
+    vfs_pause(home->vfs, false);
     return code;
 }
 

@@ -13,18 +13,18 @@
 #include "base/rng.h"
 #include "core/record.h"
 #include "store/store.h"
+#include "tests/sim/files.h"
 
 struct home;
 
 /* In TMPDIR, else in memory (/dev/shm) where there is one. The stream decides the
  * details of its faults. */
-enum err_code
-home_create(struct rng rng, struct home **home_out, struct err *err) MUST_USE;
+enum err_code home_create(struct rng rng, struct home **home_out, struct err *err);
 /* Removes it. */
 void home_destroy(struct home *home);
 
 /* Opens the store, as a coordinator does that starts. */
-enum err_code home_open(struct home *home, struct err *err) MUST_USE;
+enum err_code home_open(struct home *home, struct err *err);
 /* NULL unless open. */
 struct store *home_store(struct home *home);
 /* Once open: what the last home_die or home_apply that failed was committing is on
@@ -36,14 +36,19 @@ bool home_has_last(const struct home *home);
 enum err_code home_apply(struct home *home,
                          struct record *const *records,
                          size_t len,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 /* What `winnow doctor` finds (one line each, appended), and how many points are stored.
  */
 enum err_code home_audit(struct home *home,
                          struct strbuf *findings,
                          uint64_t *points_out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
+/* The audit and the files of the open store, between two commits. */
+enum err_code home_inspect(struct home *home,
+                           struct strbuf *findings,
+                           stored_files *files,
+                           struct err *err);
 
 /* The process that has it open dies somewhere while it commits these records (len 0: it
  * commits nothing), and with `power` the machine. NULL store allowed. */
@@ -51,7 +56,7 @@ enum err_code home_die(struct home *home,
                        struct record *const *records,
                        size_t len,
                        bool power,
-                       struct err *err) MUST_USE;
+                       struct err *err);
 
 /* ---- faults of its disk ---- */
 
@@ -64,13 +69,12 @@ void home_mend(struct home *home);
 bool home_was_hit(const struct home *home);
 
 /* While the store is closed. */
-enum err_code
-home_create_run(struct home *home, struct track_op *op, struct err *err) MUST_USE;
+enum err_code home_create_run(struct home *home, struct track_op *op, struct err *err);
 /* As store_query, without faults. */
 enum err_code home_query(struct home *home,
                          const char *verb,
                          const json_t *args,
                          json_t **out,
-                         struct err *err) MUST_USE;
+                         struct err *err);
 
 #endif

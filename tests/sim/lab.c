@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* lab.c – runs with busy GPUs, broken GPUs and several broken nodes. */
+/* lab.c – runs with busy, broken or packed GPUs, and several broken nodes. */
 #include "tests/sim/lab.h"
 
+#include "base/minmax.h"
 #include "tests/sim/sim.h"
 
 /* Other people start and stop using their GPUs so often. */
@@ -11,6 +12,8 @@ void lab_plan(struct sim *sim)
 {
     struct plan *plan = &sim->plan;
     struct rng rng = sim_stream(sim, "lab", 0);
+    plan->packs = sim->seed % 10 == 7 && !plan->jobs && !plan->handed_on;
+    plan->agents[0].slots += plan->packs ? 6 : 0;
     if (sim->seed % 10 != 1 || plan->jobs || plan->commands || plan->handed_on) {
         return;
     }
@@ -42,16 +45,22 @@ void lab_add_load(struct sim *sim, size_t node, struct event *event)
     *load = (struct gpu_load){ .busy = sim->busy_gpus[node] };
 }
 
-static bool shares_gpu(const struct sim *sim, const struct proc *proc)
+static uint32_t count_neighbors(const struct sim *sim, const struct proc *proc)
 {
+    uint32_t count = 0;
     for (size_t i = 0; i < sim->procs.len; i++) {
         const struct proc *other = sim->procs.ptr[i];
-        if (other->node == proc->node && other->state != PROC_DEAD
-            && (other->gpu_mask & proc->gpu_mask) != 0) {
-            return true;
-        }
+        count += other != proc && other->node == proc->node && other->state != PROC_DEAD
+                 && (other->gpu_mask & proc->gpu_mask) != 0;
     }
-    return false;
+    return count;
+}
+
+int64_t lab_interval_ms(const struct sim *sim, const struct proc *proc)
+{
+    int64_t fits = 1 + proc->key.sweep % 4; /* trials that keep their speed together */
+    int64_t crowd = sim->plan.packs ? 1 + (int64_t)count_neighbors(sim, proc) : 1;
+    return proc->plan.interval_ms * MAX_OF(crowd, fits) / fits;
 }
 
 void lab_start(const struct sim *sim, struct proc *proc)
@@ -63,8 +72,16 @@ void lab_start(const struct sim *sim, struct proc *proc)
     proc->gpu_was_busy = (sim->busy_gpus[proc->node] & proc->gpu_mask) != 0;
     proc->gpu_out_of_memory =
         !is_broken && is_large
-        && (proc->gpu_was_busy || (sim->plan.is_quiet && shares_gpu(sim, proc)));
-    if (is_broken || proc->gpu_out_of_memory) {
+        && (proc->gpu_was_busy
+            || (sim->plan.is_quiet && count_neighbors(sim, proc) > 0));
+    /* With an error that nothing recognises. */
+    bool is_crowded_out =
+        sim->plan.packs && proc->key.trial % 5 == 0 && count_neighbors(sim, proc) > 0;
+    if (sim->plan.packs
+        && proc->plan.kind == TRIAL_HANGS) { /* there is no time limit */
+        proc->plan.kind = TRIAL_FAILS;
+    }
+    if (is_broken || proc->gpu_out_of_memory || is_crowded_out) {
         proc->plan.kind = is_broken && proc->plan.notes ? TRIAL_NO_EXEC : TRIAL_FAILS;
         proc->plan.points = 0;
         proc->plan.tail_ms = 20;

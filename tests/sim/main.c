@@ -11,6 +11,7 @@
  *     --hosts                          jobs on hosts with outages for every seed
  *     --commands                       sweeps held by commands for every seed
  *     --populations                    the pruner `pbt` for every seed
+ *     --files                          stored files for every seed
  *     --matrix                         an edited matrix for every seed
  *     --expect-caught                    succeed if one of the seeds fails
  *     --seconds S                        stop early after S seconds
@@ -43,7 +44,7 @@ static int usage(void)
 {
     fprintf(stderr, "usage: winnow-sim [--seed N | --seeds A..B] [--verbose] "
                     "[--without FAULT|all] [--store] [--wire] [--jobs] [--commands] "
-                    "[--hosts] [--matrix] [--populations] "
+                    "[--hosts] [--matrix] [--populations] [--files] "
                     "[--expect-caught] [--seconds S]\nfaults:");
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         fprintf(stderr, " %s", fault_name((enum fault)fault));
@@ -126,6 +127,8 @@ static bool parse(int argc, char **argv, struct options *options)
             options->mask |= PLAN_MATRIX;
         } else if (strcmp(argv[i], "--populations") == 0) {
             options->mask |= PLAN_POPULATIONS;
+        } else if (strcmp(argv[i], "--files") == 0) {
+            options->mask |= PLAN_FILES;
         } else if (strcmp(argv[i], "--expect-caught") == 0) {
             options->expect_caught = true;
             options->mask |= PLAN_NO_MATRIX; /* most mutants need none */
@@ -147,6 +150,7 @@ static void totals_add(struct sim_totals *sum, const struct sim_totals *add)
     sum->trials += add->trials;
     sum->attempts += add->attempts;
     sum->points += add->points;
+    sum->files += add->files;
     sum->commits += add->commits;
     sum->restarts += add->restarts;
     sum->asides += add->asides;
@@ -162,7 +166,7 @@ static uint64_t shrink(uint64_t seed, uint64_t mask)
 {
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         uint64_t fewer = mask & ~(UINT64_C(1) << fault);
-        struct sim sim = { 0 };
+        struct sim sim = {};
         if (fewer != mask && !sim_run(&sim, seed, fewer, NULL)) {
             mask = fewer;
         }
@@ -173,7 +177,7 @@ static uint64_t shrink(uint64_t seed, uint64_t mask)
 static void explain(uint64_t seed, uint64_t mask, const char *failure)
 {
     mask = shrink(seed, mask);
-    struct sim sim = { 0 };
+    struct sim sim = {};
     bool passed = sim_run(&sim, seed, mask, NULL);
     printf("seed %llu: %s\n", (unsigned long long)seed, failure);
     if (passed) {
@@ -186,12 +190,13 @@ static void explain(uint64_t seed, uint64_t mask, const char *failure)
             printf(" %s", fault_name((enum fault)fault));
         }
     }
-    printf("\n  again: winnow-sim --seed %llu%s%s%s%s%s%s%s", (unsigned long long)seed,
-           (mask & PLAN_STORE) != 0 ? " --store" : "",
+    printf("\n  again: winnow-sim --seed %llu%s%s%s%s%s%s%s%s",
+           (unsigned long long)seed, (mask & PLAN_STORE) != 0 ? " --store" : "",
            (mask & PLAN_WIRE) != 0 ? " --wire" : "",
            (mask & PLAN_JOBS) != 0 ? " --jobs" : "",
            (mask & PLAN_HOSTS) != 0 ? " --hosts" : "",
            (mask & PLAN_COMMANDS) != 0 ? " --commands" : "",
+           (mask & PLAN_FILES) != 0 ? " --files" : "",
            (mask & PLAN_MATRIX) != 0 ? " --matrix" : "",
            (mask & PLAN_POPULATIONS) != 0 ? " --populations" : "");
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
@@ -205,7 +210,7 @@ static void explain(uint64_t seed, uint64_t mask, const char *failure)
 
 static void seed_run(uint64_t seed, const struct options *options, struct results *r)
 {
-    struct sim sim = { 0 };
+    struct sim sim = {};
     bool passed = sim_run(&sim, seed, options->mask, options->verbose ? stdout : NULL);
     totals_add(&r->totals, &sim.totals);
     if (options->one) {
@@ -232,20 +237,20 @@ static void print_totals(const struct results *r)
         "%.1f simulated hours, %llu faults, %llu coordinator starts, %llu trials, "
         "%llu programs started, %llu points, %llu commits, %llu steps, %llu agents set "
         "aside, %llu drained, %llu excluded, %llu further runs, %llu lost attempts "
-        "continued\n",
+        "continued, %llu files\n",
         (double)t->virtual_ms / 3600000.0, (unsigned long long)t->faults,
         (unsigned long long)t->restarts, (unsigned long long)t->trials,
         (unsigned long long)t->attempts, (unsigned long long)t->points,
         (unsigned long long)t->commits, (unsigned long long)t->steps,
         (unsigned long long)t->asides, (unsigned long long)t->drains,
         (unsigned long long)t->excluded, (unsigned long long)t->repeats,
-        (unsigned long long)t->revivals);
+        (unsigned long long)t->revivals, (unsigned long long)t->files);
 }
 
 int main(int argc, char **argv)
 {
     struct options options = { .first = 1, .last = 300, .mask = FAULTS_ALL };
-    struct results results = { 0 };
+    struct results results = {};
     if (!parse(argc, argv, &options)) {
         return usage();
     }

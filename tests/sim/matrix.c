@@ -53,7 +53,7 @@ struct sim_matrix {
     struct request requests[LABELS + STORED_MAX];
     size_t requests_len, sent;
     uint64_t life; /* of its coordinator */
-    bool awaits_reply, is_done;
+    bool awaits_reply, is_done, packs;
 };
 
 /* ---- the file ---- */
@@ -62,15 +62,15 @@ static char *print_file(const struct sim_matrix *self)
 {
     const struct version *file = &self->file;
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(4096);
-    strbuf_addf(
-        &text,
-        "sweep: 1\nname: paper\ncommand: 'true {a} {depth} {epochs}'\n"
-        "objective: {metric: acc, goal: max}\nspace: {a: {float: [0, 1]}}\n"
-        "search: {sampler: random, seed: 1}\nrun: {grace: 2s, time_limit: 40s}\n"
-        "artifacts: [{path: m, keep: best 3}]\nparams: {epochs: %u}\n"
-        "budget: {trials: %u, failures: {max: 100%%, first: 1000}}\n"
-        "%smatrix:\n  method:\n",
-        file->epochs, file->trials, self->has_repeats ? "repeats: 2\n" : "");
+    strbuf_addf(&text,
+                "sweep: 1\nname: paper\ncommand: 'true {a} {depth} {epochs}'\n"
+                "objective: {metric: acc, goal: max}\nspace: {a: {float: [0, 1]}}\n"
+                "search: {sampler: random, seed: 1}\nrun: {grace: 2s, %s}\n"
+                "artifacts: [{path: m, keep: best 3}]\nparams: {epochs: %u}\n"
+                "budget: {trials: %u, failures: {max: 100%%, first: 1000}}\n"
+                "%smatrix:\n  method:\n",
+                self->packs ? "resources: {gpus: auto}" : "time_limit: 40s",
+                file->epochs, file->trials, self->has_repeats ? "repeats: 2\n" : "");
     for (unsigned i = 0; i < LABELS; i++) {
         if ((file->labels >> i & 1) != 0) {
             strbuf_addf(&text, "    m%u: {params: {depth: %u}}\n", i, file->depths[i]);
@@ -163,7 +163,7 @@ static void check_store(struct sim *sim)
 {
     AUTO_JSON json_t *args = json_object_with("ref", PARENT);
     AUTO_JSON json_t *rows = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code =
         storage_query(sim->matrix->storage, "cells", args, &rows, &err);
     SIM_CHECK(sim, code == ERR_OK && json_array_size(rows) == sim->matrix->expanded.len,
@@ -225,7 +225,7 @@ describe_cell(struct sim *sim, const char *text, const char *name, const char *v
                                             .source = name,
                                             .samplers = &sampler_registry_all };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     SIM_CHECK(sim, sweep_spec_parse(&input, &spec, &err) == ERR_OK, "matrix: %s",
               err.msg);
     return (struct cell_match){ .identity = cell_identity(spec),
@@ -272,8 +272,8 @@ static void plan_requests(struct sim *sim)
 {
     struct sim_matrix *self = sim->matrix;
     const struct cells *cells = stored_cells(sim);
-    struct cell_match file[LABELS] = { 0 };
-    struct cell_match stored[STORED_MAX] = { 0 };
+    struct cell_match file[LABELS] = {};
+    struct cell_match stored[STORED_MAX] = {};
     ASSERT(cells->all.len + LABELS <= STORED_MAX);
     for (size_t i = 0; i < self->expanded.len; i++) {
         const struct matrix_cell *cell = &self->expanded.cells[i];
@@ -371,7 +371,7 @@ static void on_poll(struct sim *sim, uint64_t a, uint64_t b)
 static void on_run(struct sim *sim, uint64_t a, uint64_t b)
 {
     struct sim_matrix *self = sim->matrix;
-    struct err err = { 0 };
+    struct err err = {};
     if (!coord_is_up(sim->coord)) {
         sim_in_ms(sim, 1000, on_run, a, b);
         return;
@@ -415,7 +415,7 @@ void sim_matrix_start(struct sim *sim, struct storage *storage)
                                .request = request,
                                .who.kind = PRINCIPAL_OWNER,
                                .run_id = { PARENT } };
-    struct err err = { 0 };
+    struct err err = {};
     SIM_CHECK(sim,
               storage_create_run(storage, &create, &err) == ERR_OK
                   && create.code == ERR_OK,
@@ -426,6 +426,7 @@ void sim_matrix_start(struct sim *sim, struct storage *storage)
     self->storage = storage;
     self->file = (struct version){ .depths = { 0, 1, 2, 3 }, .labels = 3, .trials = 3 };
     self->previous = self->file;
+    self->packs = sim->plan.packs;
     self->has_repeats = rng_chance(&self->rng, 0.4);
     sim->matrix = self;
     sim_in_ms(sim, 1000, on_run, 0, 0);

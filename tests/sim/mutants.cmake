@@ -31,6 +31,18 @@ mutant(commit_after_takeover store/journal/lease.c
   [==[    if (fsx_exists(new_path)) {]==]
   [==[    if (true) {]==] --store)
 
+mutant(files_taken_again coordinator/engine/engine_model.c
+  [==[    return receipt;]==]
+  [==[    return 0;]==] --files)
+
+mutant(receipts_ignored store/artifacts.c
+  [==[    return db_changes(&store->db) > 0;]==]
+  [==[    return true;]==] --files --store --seeds 30..1029)
+
+mutant(audit_forgets_promotion store/query/audit.c
+  [==[kind IN (6, 11, 12)]==]
+  [==[kind IN (11, 12)]==] --files --store --populations)
+
 mutant(no_dedupe coordinator/engine/trials/engine_trial.c
   [==[    if (last > live->seq) {]==]
   [==[    if (last <= live->seq) {
@@ -182,16 +194,16 @@ mutant(everybody_tells agent/engine/core_prepare.c
   [==[return told != NULL && list_is_empty(&told->reports);]==])
 
 # The history of several attempts.
-mutant(joined_ignored coordinator/engine/trials/continuation.c
+mutant(joined_ignored coordinator/engine/curves/continuation.c
 [==[if (joined != NULL && (joined->has_directory || trial->resumed)) {]==]
   [==[if (joined != NULL && trial->number % 2 == 9) {]==])
 
-mutant(joined_beyond_first_step coordinator/engine/trials/joined.c
+mutant(joined_beyond_first_step coordinator/engine/curves/joined.c
   [==[size_t below = walk->limited ? best_at(part, walk->limit) : part->best.len;]==]
   [==[size_t below = part->best.len;]==]
   --seeds 49..1048)
 
-mutant(joined_over_fresh_start coordinator/engine/trials/joined.c
+mutant(joined_over_fresh_start coordinator/engine/curves/joined.c
   [==[    if (!resumed) {]==]
   [==[    if (!resumed && attempt == 0) {]==]
   --seeds 28..1027)
@@ -205,7 +217,7 @@ mutant(late_points_not_joined coordinator/engine/apply/apply_attempt.c
   [==[if (record->kind == REC_POINTS && trial != NULL && trial->joined != NULL) {]==]
   [==[if (record->kind == REC_POINTS && trial != NULL && trial->joined == NULL) {]==])
 
-mutant(checkpoint_gap_ignored coordinator/engine/trials/joined.c
+mutant(checkpoint_gap_ignored coordinator/engine/curves/joined.c
   [==[    return distance(before->top_step, after->first_step) <= stride;]==]
   [==[    return distance(before->top_step, after->first_step) <= stride + 100;]==]
   --seeds 169..1168)
@@ -310,6 +322,14 @@ mutant(copy_takes_over coordinator/engine/agents/engine_agent.c
 mutant(neighbor_not_blamed coordinator/engine/agents/blame.c
   [==[SEEN_BUSY_GPU, BLAME_NEIGHBOR]==]
   [==[SEEN_BUSY_GPU, BLAME_POINT]==] --seeds 101..1100)
+
+mutant(level_ignored coordinator/engine/schedule/gpus.c
+  [==[return level - MIN_OF(level, crowd_on(agent, device));]==]
+  [==[return level + 1 - MIN_OF(level + 1, crowd_on(agent, device));]==])
+
+mutant(packed_failure_counts coordinator/engine/agents/blame.c
+  [==[{ SEEN_SHARED_GPU, BLAME_NEIGHBOR }]==]
+  [==[{ SEEN_SHARED_GPU, BLAME_POINT }]==])
 
 mutant(due_pause_starts_trials coordinator/engine/schedule/demand.c
   [==[ && sweep->pause != PAUSE_AWAITS_RESULTS]==]
@@ -455,6 +475,14 @@ mutant(outdated_snapshot_replaces_saves agent/saves/engine/settling.c
 mutant(fallback_drops_snapshots agent/saves/engine/settling.c
   [==[snapshots_drop_between(saves, saves->inherited, UINT64_MAX);]==]
   [==[snapshots_go_back(saves, saves->start.snapshot);]==])
+
+mutant(failed_start_discards_progress agent/saves/engine/settling.c
+  [==[is_last && had_error &&]==]
+  [==[is_last && !had_error &&]==])
+
+mutant(best_save_is_any_save agent/saves/engine/best_save.c
+  [==[choice.report == best]==]
+  [==[choice.file != nullptr]==])
 
 mutant(records_are_no_progress agent/saves/engine/running.c
   [==[now->work_bytes > first->work_bytes]==]

@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "tests/sim/coord.h"
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
@@ -293,9 +294,8 @@ static void packet_deliver(struct sim *sim,
     }
 }
 
-static void on_late(struct sim *sim, uint64_t index, uint64_t unused)
+static void on_late(struct sim *sim, uint64_t index, uint64_t)
 {
-    UNUSED(unused);
     struct late late = sim->net->late.ptr[index];
     if (late.to_coord
         || !node_defers(sim, link_of(sim, late.link)->node, on_late, index, 0)) {
@@ -363,9 +363,8 @@ pipe_send(struct sim *sim, uint64_t number, bool to_coord, struct packet packet)
     int64_t delay_ns = rng_between(&sim->net->rng, 50000, 3 * NS_PER_MS)
                        + rng_between(&sim->net->rng, 0, extra_ms) * NS_PER_MS;
     packet.at_ns = sim->now_ns + delay_ns;
-    packet.at_ns = packet.at_ns > pipe->last_ns ? packet.at_ns : pipe->last_ns;
-    packet.at_ns =
-        packet.at_ns > pipe->stalled_until_ns ? packet.at_ns : pipe->stalled_until_ns;
+    packet.at_ns = MAX_OF(packet.at_ns, pipe->last_ns);
+    packet.at_ns = MAX_OF(packet.at_ns, pipe->stalled_until_ns);
     pipe->last_ns = packet.at_ns;
     vec_push(&pipe->packets, packet);
     sim_in_ns(sim, packet.at_ns - sim->now_ns, on_arrival, number, to_coord);
@@ -423,9 +422,8 @@ static void on_agent_hears(struct sim *sim, uint64_t number, uint64_t unused)
     }
 }
 
-static void on_coord_hears(struct sim *sim, uint64_t number, uint64_t unused)
+static void on_coord_hears(struct sim *sim, uint64_t number, uint64_t)
 {
-    UNUSED(unused);
     struct link *link = link_of(sim, number);
     if (link->coord_open) {
         link->coord_open = false;

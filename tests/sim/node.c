@@ -17,6 +17,7 @@
 #include "tests/sim/bundles.h"
 #include "tests/sim/commands.h"
 #include "tests/sim/coord.h"
+#include "tests/sim/files.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/outage.h"
@@ -81,8 +82,7 @@ bool node_defers(struct sim *sim, size_t node, sim_fn fn, uint64_t a, uint64_t b
     if (!n->up || !n->frozen) {
         return false;
     }
-    struct timer timer = { .fn = fn, .a = a, .b = b };
-    vec_push(&n->deferred, timer);
+    vec_push(&n->deferred, ((struct timer){ .fn = fn, .a = a, .b = b }));
     return true;
 }
 
@@ -423,9 +423,11 @@ static void effect_run(struct sim *sim, struct node *node, struct agent_effect *
     case AGENT_FX_KEPT:
         tell_kept(sim, node);
         return;
-    case AGENT_FX_BLOB_SEND: /* programs leave no files here */
-    case AGENT_FX_BLOB_DROP:
+    case AGENT_FX_BLOB_SEND:
     case AGENT_FX_READY:
+        files_effect(sim, node->index, effect);
+        return;
+    case AGENT_FX_BLOB_DROP:
     case AGENT_FX_REFUSED:
     case AGENT_FX_NOTE:
     case AGENT_FX_WARNING:
@@ -461,7 +463,7 @@ static void on_timer(struct sim *sim, uint64_t index, uint64_t timer_ns)
 
 static void arm(struct sim *sim, struct node *node)
 {
-    struct mono at = { 0 };
+    struct mono at = {};
     if (!agent_core_deadline(node->core, &at)) {
         return;
     }
@@ -479,7 +481,7 @@ void node_step(struct sim *sim, size_t index, struct agent_event event)
     if (!node->up || node->dying || node->left) {
         return;
     }
-    struct agent_effects effects = { 0 };
+    struct agent_effects effects = {};
     event.now = node_mono(sim, node);
     event.wall = (struct wall){ node_wall_ms(sim, index) };
     agent_step(node->core, &event, &effects);
@@ -538,22 +540,11 @@ static void restore(struct sim *sim, struct node *node)
 {
     uint64_t found = sim_spool_open(node->spool);
     for (uint64_t id = 1; id <= found; id++) {
-        const struct agent_report *report = sim_spool_get(node->spool, id)->report;
-        const struct report *said = &report->said;
-        const struct log_file *log = log_of(node, said->key);
-        uint64_t entries = report_entries(said);
-        struct agent_event event = { .kind = AGENT_EV_RESTORED };
-        event.as.restored =
-            (struct agent_ev_restored){ .key = said->key,
-                                        .run_id = report->run_id,
-                                        .boot = report->boot,
-                                        .id = id,
-                                        .first_seq = said->first_seq,
-                                        .last_seq = said->first_seq + entries - 1,
-                                        .bytes = 100 + entries * 24,
-                                        .has_started = said->has_started,
-                                        .has_ended = said->has_ended,
-                                        .log_size = log != NULL ? log->size : 0 };
+        struct agent_event event = { AGENT_EV_RESTORED,
+                                     .as.restored =
+                                         sim_spool_restored(node->spool, id) };
+        const struct log_file *log = log_of(node, event.as.restored.key);
+        event.as.restored.log_size = log != NULL ? log->size : 0;
         node_step(sim, node->index, event);
     }
     node_step(sim, node->index, (struct agent_event){ .kind = AGENT_EV_RESTORE_DONE });
@@ -580,9 +571,8 @@ struct agent_core_config node_identity(const struct sim *sim, size_t index)
                                        .shutdown_ms = 5000 };
 }
 
-static void on_boot(struct sim *sim, uint64_t index, uint64_t unused)
+static void on_boot(struct sim *sim, uint64_t index, uint64_t)
 {
-    UNUSED(unused);
     struct node *node = sim->nodes.ptr[index];
     if (node->up) {
         return;
@@ -668,7 +658,7 @@ bool node_has_left(struct sim *sim, size_t index)
 bool node_is_idle(const struct sim *sim, size_t index)
 {
     const struct node *node = sim->nodes.ptr[index];
-    struct agent_core_counts counts = { 0 };
+    struct agent_core_counts counts = {};
     if (node->up) {
         agent_core_counts(node->core, &counts);
     }
@@ -679,7 +669,7 @@ void nodes_explain(struct sim *sim)
 {
     for (size_t i = 0; i < sim->nodes.len; i++) {
         const struct node *node = sim->nodes.ptr[i];
-        struct agent_core_counts counts = { 0 };
+        struct agent_core_counts counts = {};
         if (node->up) {
             agent_core_counts(node->core, &counts);
         }

@@ -8,6 +8,7 @@
 #include <math.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/gpu_share.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle_internal.h"
@@ -31,6 +32,12 @@ void oracle_destroy(struct oracle *oracle)
         mem_free(attempt);
     }
     map_u64_fini(&oracle->attempts);
+    for (pos = 0; map_u64_next(&oracle->files, &pos, nullptr, &value);) {
+        mem_free(value);
+    }
+    map_u64_fini(&oracle->files);
+    map_u64_fini(&oracle->taken_files);
+    map_u64_fini(&oracle->receipts);
     vec_fini(&oracle->pools);
     vec_fini(&oracle->jobs);
     vec_fini(&oracle->holds.commands);
@@ -259,6 +266,9 @@ void oracle_started(struct sim *sim, const struct proc *proc)
     struct o_attempt *attempt = oracle_attempt(sim->oracle, proc->key);
     attempt->starts++;
     attempt->resumes = proc->resumed;
+    oracle_trial(sim, proc->key)->is_late_copy |= proc->is_imported && !proc->resumed
+                                                  && proc->key.attempt > 1
+                                                  && proc->printed >= POPULATION_STEPS;
     SIM_CHECK(sim, !attempt->fresh || !proc->resumed || proc->is_imported,
               "checkpoint: %llx resumes from a folder that is not its trial's",
               (unsigned long long)key_pack(proc->key));
@@ -313,6 +323,9 @@ void oracle_lost(struct sim *sim, const struct report *report)
     uint64_t last = last_seq_of(report);
     TRACE(sim, "lost: entries %llu to %llu of %llx", report->first_seq, last,
           key_pack(report->key));
+    if (oracle_follows_recovery(attempt, report)) {
+        return;
+    }
     for (uint64_t seq = report->first_seq; seq <= last; seq++) {
         attempt->entries.ptr[seq - 1].lost = true;
     }
@@ -332,11 +345,10 @@ void oracle_done(struct sim *sim, const struct proc *proc)
     oracle_attempt(sim->oracle, proc->key)->done = true;
 }
 
-void oracle_spooled(struct sim *sim, size_t node, const struct report *report)
+void oracle_spooled(struct sim *sim, size_t, const struct report *report)
 {
-    UNUSED(node);
     struct o_attempt *attempt = oracle_attempt(sim->oracle, report->key);
-    if (ends_shorter(attempt, report)) {
+    if (oracle_follows_recovery(attempt, report) || ends_shorter(attempt, report)) {
         return;
     }
     SIM_CHECK(sim, report->first_seq == attempt->entries.len + 1,
@@ -402,6 +414,7 @@ void oracle_trimmed(struct sim *sim, const struct report *report)
               "points: entries up to %llu of %llx are dropped, acknowledged %llu",
               (unsigned long long)last, (unsigned long long)key_pack(report->key),
               (unsigned long long)attempt->acked);
+    oracle_check_files_taken(sim, report);
 }
 
 void oracle_term(struct sim *sim, const struct proc *proc, int64_t grace_ms)
@@ -465,7 +478,7 @@ void oracle_acked(struct sim *sim, struct attempt_key key, uint64_t seq)
 {
     struct o_attempt *attempt = oracle_attempt(sim->oracle, key);
     check_covered(sim, attempt, seq);
-    attempt->acked = seq > attempt->acked ? seq : attempt->acked;
+    attempt->acked = MAX_OF(seq, attempt->acked);
 }
 
 void oracle_verdict(struct sim *sim, const struct verdict *verdict)

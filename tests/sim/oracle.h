@@ -14,6 +14,7 @@
 #include "coordinator/pool/pool.h"
 #include "core/record.h"
 #include "core/spec/sweep_spec.h"
+#include "tests/sim/files.h"
 #include "tests/sim/proc.h"
 #include "tests/sim/sim.h"
 
@@ -32,6 +33,8 @@ void oracle_trimmed(struct sim *sim, const struct report *report);
  * power failed. */
 void oracle_lost(struct sim *sim, const struct report *report);
 void oracle_acked(struct sim *sim, struct attempt_key key, uint64_t seq);
+/* A later agent process reports its files, from this number on. */
+void oracle_recovered(struct sim *sim, struct attempt_key key, uint64_t file);
 /* The transport may lose or repeat its reports. */
 void oracle_report_untidy(struct sim *sim, struct attempt_key key);
 void oracle_verdict(struct sim *sim, const struct verdict *verdict);
@@ -49,6 +52,8 @@ void oracle_dropped(struct sim *sim, size_t node, struct attempt_key key);
 /* At the coordinator. */
 void oracle_sent(struct sim *sim, const struct message *message);
 void oracle_committed(struct sim *sim, const struct record *record);
+/* What a real store has after a commit. */
+void oracle_check_stored(struct sim *sim, const struct stored_file *rows, size_t len);
 /* The agent says that it shuts down. */
 void oracle_leaving(struct sim *sim, size_t node);
 void oracle_rests(struct sim *sim, uint32_t sweep, enum sweep_state state);

@@ -2,6 +2,7 @@
 /* oracle_hosts.c – winnow never ends a healthy training that nothing else is running,
  * and never deletes the only copy of a result.
  * Owns books of the hosts, from what the coordinator was told about them. */
+#include "base/minmax.h"
 #include "tests/sim/coord.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/node.h"
@@ -145,8 +146,7 @@ uint32_t oracle_owing_pool(struct sim *sim, size_t node)
     if (host->owing_pool == 0 || host->owing_life != coord_life(sim->coord)) {
         return 0;
     }
-    int64_t since_ms = host->owing_since_ms > sim->plan.faults_ms ? host->owing_since_ms
-                                                                  : sim->plan.faults_ms;
+    int64_t since_ms = MAX_OF(host->owing_since_ms, sim->plan.faults_ms);
     SIM_CHECK(sim, sim_now_ms(sim) - since_ms < DELIVERY_MS,
               "outage: no job collects the results of agent %zu", node);
     return host->owing_pool;

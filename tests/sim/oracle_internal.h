@@ -33,6 +33,7 @@ struct o_attempt {
     uint32_t starts;           /* times its program was started */
     uint64_t assigned_at;      /* numbers of committed records; 0: not */
     uint64_t adopted_at;
+    uint64_t gpu_mask;
     size_t revision;
     uint32_t agent; /* the committed records': */
     bool started, suspect, ended;
@@ -47,13 +48,15 @@ struct o_attempt {
     bool must_survive; /* it was running when everything was cut off */
     bool is_given_up;  /* its user cancelled the trial, perhaps while it was cut off */
     bool prefetch;
+    bool has_shared_gpu;      /* with `gpus: auto` */
     bool withdrawn;           /* an older attempt has continued in its place */
     struct held_attempt held; /* as in the last hello … */
     unsigned hellos;          /* … of so many since it was last told to continue */
     uint64_t ended_session;
     bool has_late_points;
-    int64_t passed_over_ms; /* for how long it has waited beside an idle agent */
-    uint32_t holder_then;   /* as in its trial, at its end */
+    uint64_t first_recovered; /* the number of that file; 0: none */
+    int64_t passed_over_ms;   /* for how long it has waited beside an idle agent */
+    uint32_t holder_then;     /* as in its trial, at its end */
     bool from_scratch_then;
     bool has_arrived; /* at the rung of its population */
     enum stop_reason stop;
@@ -98,6 +101,7 @@ struct o_trial {
     double results[RESULTS_MAX]; /* by the file then */
     int32_t standby_rung;        /* pruned there, and may go on; -1: not */
     bool is_copy, has_waited;
+    bool is_late_copy; /* it lost its files, and those of its source had no step left */
     uint32_t source;
     uint32_t new_source; /* 1 + that, until the population is ranked again */
     int64_t rung_step;   /* where it last waited for its population */
@@ -124,6 +128,7 @@ struct o_sweep {
     int64_t ranked_step;    /* of its population */
     uint64_t resumed_at;    /* number of the committed record */
     uint32_t revalued;      /* times that a finished trial has got another value */
+    uint32_t gpu_level;     /* the last one recorded; 0: none */
     bool is_cell;           /* its name may change or recur; see matrix.c */
     bool has_overrun;       /* it was warned of; see oracle_project */
     bool is_confirmed;      /* its ranking follows the repeats of `winnow confirm` */
@@ -190,6 +195,14 @@ struct o_holds {
     uint64_t adopters[SWEEPS_MAX]; /* names, by key - 1; 0: none */
 };
 
+/* What a run must have at one path. */
+struct o_file {
+    struct attempt_key key;
+    uint64_t number; /* 0: that of an older attempt may have taken its place */
+    bool is_hashed, may_be_gone;
+    uint64_t seen_at; /* the last commit after which a real store had it */
+};
+
 struct oracle {
     uint64_t records;                      /* committed so far */
     uint64_t sessions;                     /* starts of a coordinator among them */
@@ -201,6 +214,8 @@ struct oracle {
     VEC(struct o_job) jobs;                /* number - 1 */
     struct o_host hosts[SIM_AGENTS_MAX];
     struct o_holds holds;
+    struct map_u64 files;                 /* run and path → struct o_file, owned */
+    struct map_u64 taken_files, receipts; /* sets */
 };
 
 struct o_attempt *oracle_attempt(struct oracle *oracle, struct attempt_key key);
@@ -236,6 +251,12 @@ bool oracle_moves(struct sim *sim, const struct record *record);
 /* oracle_lab.c: a sweep changes its state; an attempt is assigned. */
 void oracle_check_no_point_lost(struct sim *sim, const struct record *record);
 void oracle_check_pause_not_due(struct sim *sim, const struct record *record);
+/* oracle_packing.c: a level is recorded; an attempt was assigned; it ends. */
+void oracle_packing(struct sim *sim, const struct record *record);
+void oracle_check_level(struct sim *sim, struct o_attempt *attempt);
+void oracle_check_crowded_end(struct sim *sim,
+                              const struct o_attempt *attempt,
+                              const struct rec_ended *ended);
 /* oracle_stop.c: a stop or a rung of an attempt that runs, and how it ended. */
 void oracle_stop(struct sim *sim,
                  struct o_attempt *attempt,
@@ -299,6 +320,15 @@ bool oracle_is_current(struct sim *sim, const struct o_attempt *attempt);
 /* Whether this attempt or an earlier one has two points of the metric in a row at one
  * step, as when a posted point is duplicated. */
 bool oracle_shares_steps(struct sim *sim, struct attempt_key key, unsigned name);
+
+/* ---- oracle_files.c */
+
+void oracle_files_committed(struct sim *sim, const struct record *record);
+/* Its agent drops the report. */
+void oracle_check_files_taken(struct sim *sim, const struct report *report);
+/* Such a report may have the numbers of earlier entries, and is none of `entries`. */
+bool oracle_follows_recovery(const struct o_attempt *attempt,
+                             const struct report *report);
 
 /* ---- oracle_population.c */
 

@@ -55,7 +55,7 @@ void oracle_pool(struct sim *sim, const struct record *record)
               "jobs: pool %u went before its jobs", said->pool);
     if (!pool->gone) {
         struct pool_spec *spec = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         enum err_code code = pool_spec_parse(said->text, "pool", &spec, &err);
         SIM_CHECK(sim, code == ERR_OK, "jobs: %s", err.msg);
         pool->max_jobs = spec->max_jobs;

@@ -21,10 +21,14 @@ static bool keeps_best(const struct objective *objective)
 /* One that was pruned is among the best only if its best values count. */
 static bool may_be_best(const struct o_sweep *sweep, const struct o_trial *trial)
 {
-    bool best = trial->state == TRIAL_PRUNED;
+    bool has_members = sweep->spec->population != NULL;
+    bool best =
+        trial->state == TRIAL_PRUNED && (!has_members || trial->standby_rung >= 0);
+    bool is_final = has_members && sweep_state_is_final(sweep->state)
+                    && sweep->counts[TRIAL_FINISHED] == 0;
     for (size_t i = 0; i < results_len(sweep->spec); i++) {
-        best =
-            best && keeps_best(results_at(sweep->spec, i)) && !isnan(trial->results[i]);
+        best = best && (is_final || keeps_best(results_at(sweep->spec, i)))
+               && !isnan(trial->results[i]);
     }
     return trial->state == TRIAL_FINISHED || best;
 }

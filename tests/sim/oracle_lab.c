@@ -12,11 +12,8 @@ void oracle_check_no_point_lost(struct sim *sim, const struct record *record)
     }
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct o_trial *trial = &sweep->trials.ptr[i];
-        /* A copy that lost its files finds no step left if its source has finished. */
-        bool is_late =
-            trial->is_copy && sweep->trials.ptr[trial->source].state == TRIAL_FINISHED;
         SIM_CHECK(sim,
-                  trial->state != TRIAL_FAILED || !trial->blames || is_late
+                  trial->state != TRIAL_FAILED || !trial->blames || trial->is_late_copy
                       || trial->ended_at <= sweep->resumed_at,
                   "lab: trial %u/%zu could run, and has no result", record->key.sweep,
                   i);

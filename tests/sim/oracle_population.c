@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "core/spec/population.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/trial_model.h"
@@ -53,8 +54,10 @@ check_arrival(struct sim *sim, struct o_sweep *sweep, const struct record *recor
         && arrival->value
                == (trial->has_waited ? trial : &sweep->trials.ptr[trial->source])
                       ->rung_value;
+    bool is_paused = arrival->event == POPULATION_PAUSED;
     SIM_CHECK(sim,
-              (key.attempt > 0 || is_sources) && arrival->step >= sweep->ranked_step,
+              (key.attempt > 0 || is_sources)
+                  && (is_paused || arrival->step >= sweep->ranked_step),
               "population: trial %u waits at step %lld with a value that it did not "
               "print there",
               key.trial, (long long)arrival->step);
@@ -85,7 +88,7 @@ check_replaced(struct sim *sim, struct o_sweep *sweep, const struct record *reco
 {
     struct o_trial *trial = oracle_trial(sim, record->key);
     uint32_t size = sweep->spec->population->size;
-    size -= sweep->counts[TRIAL_FINISHED] < size ? sweep->counts[TRIAL_FINISHED] : size;
+    size -= MIN_OF(sweep->counts[TRIAL_FINISHED], size);
     SIM_CHECK(sim, oracle_may_go_on(sweep, trial),
               "population: trial %u is replaced, but was no member", record->key.trial);
     uint32_t as_good = 0;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/strbuf.h"
 #include "core/continuation.h"
 #include "core/matrix_tags.h"
@@ -33,7 +34,7 @@ static void take_file(struct sim *sim, struct o_sweep *sweep, const char *text)
                                       .samplers = &sampler_registry_all,
                                       .pruners = &pruner_registry_all };
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = sweep_spec_parse(&input, &spec, &err);
     SIM_CHECK(sim, code == ERR_OK, "sweeps: %s", err.msg);
     vec_push(&sweep->specs, spec);
@@ -391,6 +392,8 @@ static void on_assigned(struct sim *sim, const struct record *record)
     attempt->agent = record->as.assigned.agent;
     attempt->revision = record->as.assigned.revision;
     attempt->assigned_at = sim->oracle->records;
+    attempt->gpu_mask = record->as.assigned.gpu_mask;
+    oracle_check_level(sim, attempt);
     trial->attempts = record->key.attempt;
     trial_becomes(sim, record->key, TRIAL_RUNNING);
 }
@@ -460,7 +463,7 @@ read_attempt(struct read *read, const struct o_attempt *attempt, unsigned name)
         if (entry->kind != ENTRY_POINT || entry->name != name || !entry->committed) {
             continue;
         }
-        first = entry->step < first ? entry->step : first;
+        first = MIN_OF(entry->step, first);
         if (entry->step > read->limit
             || (entry->step == read->limit && !read->keeps_limit)) {
             continue;
@@ -574,9 +577,11 @@ static void on_ended(struct sim *sim, const struct record *record)
     attempt->holder_then = oracle_trial(sim, record->key)->holder;
     attempt->from_scratch_then = oracle_trial(sim, record->key)->from_scratch;
     attempt->complete = ended->end != END_LOST;
+    attempt->must_survive &= !ended->from_scratch; /* see oracle_check_history */
     attempt->is_given_up = ended->state == TRIAL_CANCELLED;
     attempt->left &=
         record->seq < attempt->entries.len && ended->state != TRIAL_CANCELLED;
+    oracle_check_crowded_end(sim, attempt, ended);
     oracle_learn(sim, attempt, ended);
     trial_becomes(sim, record->key, ended->state);
     SIM_CHECK(sim, !ended->unprepared || attempt->starts == 0,
@@ -588,11 +593,11 @@ static void on_ended(struct sim *sim, const struct record *record)
     bool is_aside = health != NULL && health->aside;
     SIM_CHECK(sim,
               ended->end != END_FAILED || ended->counts || is_aside
-                  || ended->gpu_out_of_memory || ended->unprepared
-                  || ended->log_actions != 0,
+                  || ended->gpu_out_of_memory || ended->gpu_was_shared
+                  || ended->unprepared || ended->log_actions != 0,
               "retries: %llx failed and costs no try", named(record->key));
     bool spared = (ended->unprepared || ended->log_actions != 0 || is_aside
-                   || ended->gpu_out_of_memory)
+                   || ended->gpu_out_of_memory || ended->gpu_was_shared)
                   && !ended->counts;
     if (!spared
         && (ended->end == END_FAILED || ended->end == END_TIMEOUT
@@ -703,10 +708,8 @@ static void check_record(struct sim *sim, const struct record *record)
         on_created(sim, record);
         return;
     case REC_SWEEP_STATE:
-        on_state(sim, record);
-        return;
     case REC_SWEEP_EDITED:
-        on_edited(sim, record);
+        (record->kind == REC_SWEEP_STATE ? on_state : on_edited)(sim, record);
         return;
     case REC_TRIAL_CREATED:
         (record->key.trial >= RUN_NUMBERS ? oracle_run_created : on_trial)(sim, record);
@@ -736,8 +739,9 @@ static void check_record(struct sim *sim, const struct record *record)
     case REC_POINTS:
         on_points(sim, record);
         return;
+    case REC_PACKING:
     case REC_POPULATION:
-        oracle_population(sim, record);
+        (record->kind == REC_PACKING ? oracle_packing : oracle_population)(sim, record);
         return;
     case REC_AGENT:
     case REC_AGENT_STATE:
@@ -778,4 +782,5 @@ void oracle_committed(struct sim *sim, const struct record *record)
     sim->oracle->sessions += record->kind == REC_SESSION && record->key.sweep == 0
                              && !record->as.session.continues;
     check_record(sim, record);
+    oracle_files_committed(sim, record);
 }

@@ -54,10 +54,9 @@ static void cut_one(struct sim *sim, struct rng *rng, int64_t ms)
     }
 }
 
-static void on_outage(struct sim *sim, uint64_t count, uint64_t unused)
+static void on_outage(struct sim *sim, uint64_t count, uint64_t)
 {
     static const int64_t lengths_ms[] = { 10000, 120000, 720000 };
-    UNUSED(unused);
     if (sim->calm) {
         return;
     }

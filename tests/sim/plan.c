@@ -3,6 +3,7 @@
  * Owns the odds. Does not know how a fault is done. */
 #include "tests/sim/plan.h"
 
+#include "base/minmax.h"
 #include "tests/sim/lab.h"
 #include "tests/sim/sim.h"
 
@@ -40,7 +41,7 @@ static void hand_on(struct plan *plan, uint64_t faults_mask)
     plan->sweeps = 1;
     plan->faults |= (UINT32_C(1) << FAULT_PARTITION) & (uint32_t)faults_mask;
     plan->faults &= ~(UINT32_C(1) << FAULT_UNTIDY);
-    plan->agents_len = plan->agents_len < 3 ? 3 : plan->agents_len;
+    plan->agents_len = MAX_OF(3, plan->agents_len);
     for (size_t i = 0; i < plan->agents_len; i++) {
         plan->agents[i].slots = 4;
     }
@@ -57,7 +58,7 @@ static void take_machines(struct sim *sim, uint64_t faults_mask)
         return;
     }
     plan->job_slots = (uint32_t)rng_between(&own, 1, 3);
-    plan->agents_len = plan->agents_len < 3 ? 3 : plan->agents_len;
+    plan->agents_len = MAX_OF(3, plan->agents_len);
     plan->agents[0].slots = 1;
     for (size_t i = 1; i < plan->agents_len; i++) {
         plan->agents[i] = (struct plan_agent){ .slots = plan->job_slots,
@@ -94,7 +95,7 @@ static void plan_commands(struct sim *sim, uint64_t faults_mask)
         return;
     }
     plan->on_demand = rng_chance(&own, 0.6);
-    plan->agents_len = plan->agents_len < 4 ? 4 : plan->agents_len;
+    plan->agents_len = MAX_OF(4, plan->agents_len);
     /* A command's agent may be the only one of its sweep, so it must be able to run it.
      */
     plan->faults &= ~(UINT32_C(1) << FAULT_BAD_AGENT);
@@ -103,11 +104,23 @@ static void plan_commands(struct sim *sim, uint64_t faults_mask)
     }
 }
 
+static void plan_populations(struct sim *sim, uint64_t faults_mask)
+{
+    struct plan *plan = &sim->plan;
+    struct rng own = sim_stream(sim, "populations", 0);
+    bool drawn = rng_chance(&own, 0.1) && (faults_mask & PLAN_NO_MATRIX) == 0;
+    plan->populations =
+        !plan->handed_on && (drawn || (faults_mask & PLAN_POPULATIONS) != 0);
+    if (plan->populations) {
+        plan->faults &= ~(1u << FAULT_POSTED); /* their steps would end every member */
+    }
+}
+
 void plan_make(struct sim *sim, uint64_t faults_mask)
 {
     struct plan *plan = &sim->plan;
     struct rng rng = sim_stream(sim, "plan", 0);
-    *plan = (struct plan){ 0 };
+    *plan = (struct plan){};
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         struct rng own = sim_stream(sim, names[fault], UINT32_MAX);
         bool chosen = rng_chance(&own, 0.45);
@@ -146,13 +159,10 @@ void plan_make(struct sim *sim, uint64_t faults_mask)
     bool drawn = rng_chance(&own, 0.15) && (faults_mask & PLAN_NO_MATRIX) == 0;
     plan->matrix = !plan->handed_on && !plan->commands && !plan->always_fails
                    && (drawn || (faults_mask & PLAN_MATRIX) != 0);
-    own = sim_stream(sim, "populations", 0);
+    plan_populations(sim, faults_mask);
+    own = sim_stream(sim, "files", 0);
     drawn = rng_chance(&own, 0.1) && (faults_mask & PLAN_NO_MATRIX) == 0;
-    plan->populations =
-        !plan->handed_on && (drawn || (faults_mask & PLAN_POPULATIONS) != 0);
-    if (plan->populations) {
-        plan->faults &= ~(1u << FAULT_POSTED); /* their steps would end every member */
-    }
+    plan->files = drawn || (faults_mask & PLAN_FILES) != 0;
 }
 
 bool plan_thins_points(const struct plan *plan)

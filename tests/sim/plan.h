@@ -59,13 +59,15 @@ enum fault {
 /* Sweeps are held by commands in every run, not only in some. */
 #define PLAN_COMMANDS (UINT64_C(1) << 32)
 /* A user edits a matrix in every run that allows one, or else in none, which also rules
- * out a drawn population. */
+ * out drawn populations and files. */
 #define PLAN_MATRIX    (UINT64_C(1) << 33)
 #define PLAN_NO_MATRIX (UINT64_C(1) << 34)
 /* The jobs run on hosts that have outages, in every run. */
 #define PLAN_HOSTS (UINT64_C(1) << 35)
 /* All sweep files have a population, in every run that allows it. */
 #define PLAN_POPULATIONS (UINT64_C(1) << 36)
+/* Programs with checkpoints leave files in every run, not only in some. */
+#define PLAN_FILES (UINT64_C(1) << 37)
 static_assert(FAULT_NR <= 29, "faults and plans share the bits of a mask");
 
 struct plan_agent {
@@ -85,6 +87,7 @@ struct plan {
     size_t agents_len;
     bool is_quiet;     /* a lab (lab.h) whose agents and coordinator stay up */
     bool always_fails; /* every program does, on its only agent */
+    bool packs;        /* its sweeps have `gpus: auto`; see lab.h */
     struct plan_agent agents[SIM_AGENTS_MAX];
     uint32_t sweeps;
     bool handed_on; /* one sweep, held by `parallel`, of trials longer than a lease */
@@ -97,6 +100,7 @@ struct plan {
     bool on_demand;   /* … which also start the coordinator */
     bool matrix;      /* a user also edits and runs a matrix (matrix.h) */
     bool populations; /* the sweep files have the pruner `pbt` */
+    bool files;       /* programs with checkpoints leave files (files.h) */
     bool store;       /* the coordinator has a real SQLite store (home.h) */
     bool wire;        /* messages cross the network as bytes (frames.h) */
     uint32_t user_slots; /* of the coordinator; 0: any number */

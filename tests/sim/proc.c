@@ -10,6 +10,8 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
+#include "tests/sim/files.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/lab.h"
 #include "tests/sim/node.h"
@@ -26,7 +28,7 @@ enum {
 
 static void deliver_points(struct sim *sim, struct proc *proc, struct proc_item item)
 {
-    AUTO_VEC VEC(struct agent_point) points = { 0 };
+    AUTO_VEC VEC(struct agent_point) points = {};
     for (uint32_t step = item.from; step < item.to; step++) {
         for (unsigned name = 0; name < TRIAL_METRICS; name++) {
             struct agent_point point = {
@@ -81,12 +83,14 @@ static void deliver(struct sim *sim, struct proc *proc, struct proc_item item)
         event.kind = AGENT_EV_STARTED;
         event.as.started.pid = (uint32_t)proc->number + 100;
         event.as.started.resumed = proc->resumed;
+        proc->is_marked = true;
         break;
     case ITEM_POINTS:
         deliver_points(sim, proc, item);
         return;
     case ITEM_NOTES:
         deliver_notes(sim, proc);
+        files_capture(sim, proc);
         return;
     case ITEM_LOG_RULE:
         event.kind = AGENT_EV_LOG_RULE;
@@ -99,6 +103,8 @@ static void deliver(struct sim *sim, struct proc *proc, struct proc_item item)
         event.as.exec_failed.never = item.never;
         break;
     case ITEM_EXITED:
+        files_capture(sim, proc);
+        proc->is_marked = node_boot(sim, proc->node) != proc->boot;
         event.kind = AGENT_EV_EXITED;
         event.as.exited = item.exited;
         break;
@@ -122,7 +128,7 @@ static void notice(struct sim *sim, struct proc *proc, struct proc_item item)
 {
     struct rng rng = sim_stream(sim, "pipe", sim->timers_made);
     int64_t at_ns = sim->now_ns + rng_between(&rng, 1000, 4 * NS_PER_MS);
-    proc->item_ns = at_ns > proc->item_ns ? at_ns : proc->item_ns;
+    proc->item_ns = MAX_OF(at_ns, proc->item_ns);
     vec_push(&proc->items, item);
     sim_in_ns(sim, proc->item_ns - sim->now_ns, on_item, proc->number, 0);
 }
@@ -160,9 +166,8 @@ static void proc_end(struct sim *sim, struct proc *proc, int32_t code, uint32_t 
                                         .ended.signal = signal } });
 }
 
-static void on_exit_due(struct sim *sim, uint64_t number, uint64_t unused)
+static void on_exit_due(struct sim *sim, uint64_t number, uint64_t)
 {
-    UNUSED(unused);
     struct proc *proc = sim->procs.ptr[number];
     bool crashes = proc->plan.kind == TRIAL_CRASHES;
     proc_end(sim, proc, proc->plan.kind == TRIAL_FAILS ? 3 : 0,
@@ -188,7 +193,7 @@ static void on_line(struct sim *sim, uint64_t number, uint64_t unused)
     if (proc->printed < plan->points) {
         uint32_t n = plan->interval_ms < 5 ? 3 : 1;
         uint32_t left = plan->points - proc->printed;
-        n = n < left ? n : left;
+        n = MIN_OF(n, left);
         notice(sim, proc,
                (struct proc_item){ .kind = ITEM_POINTS,
                                    .from = proc->printed,
@@ -203,15 +208,14 @@ static void on_line(struct sim *sim, uint64_t number, uint64_t unused)
         notice(sim, proc, (struct proc_item){ .kind = ITEM_NOTES });
     }
     if (proc->printed < plan->points) {
-        sim_in_ms(sim, plan->interval_ms, on_line, number, unused);
+        sim_in_ms(sim, lab_interval_ms(sim, proc), on_line, number, unused);
     } else if (plan->kind != TRIAL_HANGS) {
         sim_in_ms(sim, plan->tail_ms, on_exit_due, number, 0);
     }
 }
 
-static void on_kill(struct sim *sim, uint64_t number, uint64_t unused)
+static void on_kill(struct sim *sim, uint64_t number, uint64_t)
 {
-    UNUSED(unused);
     struct proc *proc = sim->procs.ptr[number];
     if (proc->state != PROC_DEAD) {
         proc->kill_sent = true;
@@ -219,9 +223,8 @@ static void on_kill(struct sim *sim, uint64_t number, uint64_t unused)
     }
 }
 
-static void on_term_exit(struct sim *sim, uint64_t number, uint64_t unused)
+static void on_term_exit(struct sim *sim, uint64_t number, uint64_t)
 {
-    UNUSED(unused);
     struct proc *proc = sim->procs.ptr[number];
     bool by_signal = proc->plan.term_exit < 0;
     proc->cut = proc->cut || (proc->state != PROC_DEAD && proc->signalled);
@@ -241,9 +244,8 @@ static void term_send(struct sim *sim, struct proc *proc)
     sim_in_ms(sim, proc->grace_ms, on_kill, proc->number, 0);
 }
 
-static void on_exec(struct sim *sim, uint64_t number, uint64_t unused)
+static void on_exec(struct sim *sim, uint64_t number, uint64_t)
 {
-    UNUSED(unused);
     struct proc *proc = sim->procs.ptr[number];
     if (proc->state != PROC_STARTING) {
         return;

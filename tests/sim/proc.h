@@ -45,6 +45,7 @@ struct proc {
     bool is_imported; /* that checkpoint came from stored files */
     bool saved;       /* it has written another */
     bool notes_printed;
+    bool is_marked; /* a later agent process would recover its files */
     bool term_wanted, term_sent, kill_sent;
     bool signalled; /* with all processes of its agent's job */
     bool cut;       /* … and that ended it */

@@ -70,7 +70,7 @@ void node_receive(struct sim *sim,
                   uint64_t link,
                   const struct message *message)
 {
-    struct agent_event event = { 0 };
+    struct agent_event event = {};
     if (node_boot(sim, index) == 0 || node_link(sim, index) != link) {
         return;
     }

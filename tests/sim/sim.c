@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "tests/sim/bundles.h"
 #include "tests/sim/commands.h"
 #include "tests/sim/coord.h"
@@ -38,7 +39,7 @@ void sim_in_ns(struct sim *sim, int64_t delay_ns, sim_fn fn, uint64_t a, uint64_
     timer->a = a;
     timer->b = b;
     timer->node.tie = ++sim->timers_made;
-    heap_push(&sim->timers, &timer->node, sim->now_ns + (delay_ns > 0 ? delay_ns : 0));
+    heap_push(&sim->timers, &timer->node, sim->now_ns + (MAX_OF(delay_ns, 0)));
 }
 
 void sim_in_ms(struct sim *sim, int64_t delay_ms, sim_fn fn, uint64_t a, uint64_t b)
@@ -129,8 +130,8 @@ void sim_trace(struct sim *sim, const char *format, const uint64_t *args, size_t
 void sim_print_trace(const struct sim *sim, FILE *file, size_t lines)
 {
     uint64_t count = sim->trace.count;
-    uint64_t kept = count < TRACE_LINES ? count : TRACE_LINES;
-    uint64_t n = lines < kept ? lines : kept;
+    uint64_t kept = MIN_OF(count, TRACE_LINES);
+    uint64_t n = MIN_OF(lines, kept);
     for (uint64_t i = count - n; i < count; i++) {
         line_print(&sim->trace.lines[i % TRACE_LINES], file);
     }

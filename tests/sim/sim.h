@@ -81,6 +81,7 @@ struct sim_totals {
     uint64_t promotions;
     uint64_t revivals; /* of lost attempts */
     int64_t virtual_ms;
+    uint64_t files;
 };
 
 /* A point that a client logged. */

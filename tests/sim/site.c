@@ -491,10 +491,9 @@ static void note_hosts(struct sim *sim, const struct flight *flight)
     }
 }
 
-static void on_answer(struct sim *sim, uint64_t index, uint64_t unused)
+static void on_answer(struct sim *sim, uint64_t index, uint64_t)
 {
     struct flight *flight = sim->site->flights.ptr[index];
-    UNUSED(unused);
     if (flight->life == coord_life(sim->coord) && coord_is_up(sim->coord)) {
         struct pool_answer answer = { .pool = flight->call->pool,
                                       .call = flight->call->call,
@@ -513,10 +512,9 @@ static void on_answer(struct sim *sim, uint64_t index, uint64_t unused)
     flight_end(flight);
 }
 
-static void on_reached(struct sim *sim, uint64_t index, uint64_t unused)
+static void on_reached(struct sim *sim, uint64_t index, uint64_t)
 {
     struct flight *flight = sim->site->flights.ptr[index];
-    UNUSED(unused);
     if (flight->over) {
         return;
     }

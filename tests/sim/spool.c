@@ -195,3 +195,24 @@ uint64_t sim_spool_open(struct sim_spool *spool)
     spool->live = spool->records.len;
     return spool->records.len;
 }
+
+struct agent_ev_restored sim_spool_restored(struct sim_spool *spool, uint64_t id)
+{
+    const struct shared_report *spooled = sim_spool_get(spool, id);
+    ASSERT(spooled != nullptr);
+    const struct agent_report *report = spooled->report;
+    const struct report *said = &report->said;
+    uint64_t entries = report_entries(said);
+    return (struct agent_ev_restored){
+        .key = said->key,
+        .run_id = report->run_id,
+        .boot = report->boot,
+        .id = id,
+        .first_seq = said->first_seq,
+        .last_seq = said->first_seq + entries - 1,
+        .bytes = 100 + entries * 24,
+        .has_started = said->has_started,
+        .has_ended = said->has_ended,
+        .has_result = said->has_ended && end_is_result(said->ended.end)
+    };
+}

@@ -47,5 +47,7 @@ void sim_spool_close(struct sim_spool *spool);
 /* The next process: numbers what is in the file from 1 on, and gives the number of
  * records. */
 uint64_t sim_spool_open(struct sim_spool *spool);
+/* What an agent learns of that report when it starts, apart from its log. */
+struct agent_ev_restored sim_spool_restored(struct sim_spool *spool, uint64_t id);
 
 #endif

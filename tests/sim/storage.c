@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/vec.h"
 #include "tests/sim/home.h"
+#include "tests/sim/oracle.h"
 
 struct storage {
     struct disk *disk;
@@ -120,7 +121,7 @@ struct curve_feed {
 static void feed_curve(void *ctx, const struct engine_curve *curve)
 {
     const struct curve_feed *feed = ctx;
-    struct replay_points points = { 0 };
+    struct replay_points points = {};
     struct replay_ask ask = { .key = curve->key,
                               .run_key = curve->run_key,
                               .metric = curve->metric,
@@ -166,6 +167,20 @@ enum err_code storage_commit(struct storage *storage,
 bool storage_was_hit(const struct storage *storage)
 {
     return storage->home == NULL || home_was_hit(storage->home);
+}
+
+void storage_check_commit(struct storage *storage, struct sim *sim)
+{
+    if (storage->home == nullptr || !sim->plan.files) {
+        return;
+    }
+    AUTO_STRBUF struct strbuf findings = STRBUF_INIT(4096);
+    AUTO_VEC stored_files files = {};
+    struct err err = {};
+    enum err_code code = home_inspect(storage->home, &findings, &files, &err);
+    SIM_CHECK(sim, code == ERR_OK, "audit: %s", err.msg);
+    SIM_CHECK(sim, findings.len == 0, "audit: %s", strbuf_cstr(&findings));
+    oracle_check_stored(sim, files.ptr, files.len);
 }
 
 enum err_code storage_audit(struct storage *storage,

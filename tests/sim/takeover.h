@@ -22,9 +22,9 @@ enum err_code frozen_replace(struct frozen *frozen,
                              struct store *store,
                              struct record *const *records,
                              size_t len,
-                             struct err *err) MUST_USE;
+                             struct err *err);
 /* It tries to commit its batch and exits. An error if that was acknowledged. */
-enum err_code frozen_wake(struct frozen *frozen, struct err *err) MUST_USE;
+enum err_code frozen_wake(struct frozen *frozen, struct err *err);
 void frozen_fini(struct frozen *frozen);
 
 #endif

@@ -22,6 +22,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 
@@ -184,7 +185,7 @@ file_write(sqlite3_file *base, const void *bytes, int len, sqlite3_int64 offset)
         return write_real(base, bytes, len, offset);
     }
     /* As where files are copied on writing: also what is there already needs space. */
-    int64_t fits = len < vfs->space_bytes ? len : vfs->space_bytes;
+    int64_t fits = MIN_OF(len, vfs->space_bytes);
     vfs->space_bytes -= fits;
     if (fits < len) {
         IGNORE_ERR(write_real(base, bytes, fits, offset), "as above");
@@ -356,17 +357,14 @@ static int vfs_delete(sqlite3_vfs *own, const char *path, int sync)
     return vfs->real->xDelete(vfs->real, path, sync);
 }
 
-static int vfs_last_error(sqlite3_vfs *own, int size, char *text)
+static int vfs_last_error(sqlite3_vfs *own, int, char *)
 {
-    UNUSED(size);
-    UNUSED(text);
     return vfs_of(own)->last_errno;
 }
 
 /* Nobody else is there to wait for. */
-static int vfs_sleep(sqlite3_vfs *own, int microseconds)
+static int vfs_sleep(sqlite3_vfs *, int microseconds)
 {
-    UNUSED(own);
     return microseconds;
 }
 

@@ -52,7 +52,6 @@ void vfs_revive(struct vfs *vfs);
 
 /* The power fails: of what was written since the last sync of each file, every sector
  * of 512 bytes is there or is not, and so are changes of size. All files are closed. */
-enum err_code
-vfs_lose_power(struct vfs *vfs, struct rng *rng, struct err *err) MUST_USE;
+enum err_code vfs_lose_power(struct vfs *vfs, struct rng *rng, struct err *err);
 
 #endif

@@ -11,6 +11,7 @@
 #include "coordinator/engine/engine.h"
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/explain/explain.h"
+#include "core/gpu_share.h"
 #include "tests/sim/coord.h"
 #include "tests/sim/matrix.h"
 #include "tests/sim/oracle.h"
@@ -39,6 +40,7 @@ struct knobs {
 
 struct sweep_file {
     char name[16];
+    bool packs;   /* one GPU is `auto`, without a time limit */
     char *text;   /* as it was sent first, or edited last */
     bool grid, c; /* c: the grid's third parameter */
     int time_s;   /* of the budget; 0: none */
@@ -123,8 +125,12 @@ static char *file_text(const struct sweep_file *file)
     if (knobs->trials > 0) {
         strbuf_addf(&text, ", trials: %d", knobs->trials);
     }
-    strbuf_addf(&text, "}\nrun:\n  grace: %ds\n  time_limit: %ds\n  retry: {%s}\n",
-                knobs->grace, knobs->limit, file->retry);
+    strbuf_addf(&text, "}\nrun:\n  grace: %ds\n  retry: {%s}\n", knobs->grace,
+                file->retry);
+    bool packs = file->packs && knobs->gpus == 1 && !file->wide;
+    if (!packs) {
+        strbuf_addf(&text, "  time_limit: %ds\n", knobs->limit);
+    }
     if (file->weight > 0) {
         strbuf_addf(&text, "  weight: %d\n  priority: %d\n", file->weight,
                     file->priority);
@@ -132,7 +138,9 @@ static char *file_text(const struct sweep_file *file)
     if (knobs->parallel > 0) {
         strbuf_addf(&text, "  parallel: %d\n", knobs->parallel);
     }
-    if (knobs->gpus > 0 || file->wide) {
+    if (packs) {
+        strbuf_adds(&text, "  resources: {gpus: auto}\n");
+    } else if (knobs->gpus > 0 || file->wide) {
         double gpus = knobs->gpus == 1 && knobs->limit % 3 == 0 ? 0.4 : knobs->gpus;
         strbuf_addf(&text, "  resources: {cpus: 1, gpus: %g, nodes: %d}\n", gpus,
                     file->wide ? 2 : 1);
@@ -368,6 +376,8 @@ static void file_make(struct sim *sim, struct sweep_file *file, size_t number)
         file->knobs.gpus = 0;
         file->knobs.limit = 600;
     }
+    file->packs = sim->plan.packs;
+    file->knobs.gpus = file->packs ? 1 : file->knobs.gpus;
     make_patience(sim, file, number);
     make_checkpoint(sim, file, number);
     make_stop(sim, file, number);
@@ -418,11 +428,13 @@ static int64_t seconds_after(const char *text, const char *key)
 
 struct agent_ev_sweep workload_sweep_event(const struct msg_sweep *message)
 {
+    bool packs = strstr(message->spec, "gpus: auto") != NULL;
     return (struct agent_ev_sweep){
+        .resources.gpu_share = packs ? GPU_SHARE_AUTO : 0,
         .sweep = message->sweep,
         .revision = message->revision,
         .grace_ms = seconds_after(message->spec, "grace: "),
-        .time_limit_ms = seconds_after(message->spec, "time_limit: "),
+        .time_limit_ms = packs ? 0 : seconds_after(message->spec, "time_limit: "),
         .checkpoints = strstr(message->spec, "checkpoint: ") != NULL,
         .resources.nodes = strstr(message->spec, "nodes: 2") != NULL ? 2 : 1,
     };
@@ -641,7 +653,7 @@ bool workload_at_rest(struct sim *sim)
 static void say_why(const struct sim *sim, const char *name)
 {
     struct explanation why;
-    struct err err = { 0 };
+    struct err err = {};
     if (engine_explain(coord_engine(sim->coord), NULL, name, NULL, &why, &err)
         == ERR_OK) {
         for (size_t i = 0; i < why.reasons.len; i++) {

@@ -80,7 +80,7 @@ def check_file(root, path):
 
 
 def check(root):
-    paths = [os.path.join(root, "README.md")]
+    paths = [os.path.join(root, name) for name in os.listdir(root) if name.endswith(".md")]
     for folder in FOLDERS:
         for parent, _, names in os.walk(os.path.join(root, folder)):
             paths += [os.path.join(parent, name) for name in names if name.endswith(".md")]

@@ -9,7 +9,7 @@ allowed='abs|acos|asin|atan|atan2|bsearch|calloc|cbrt|ceil|cos|copysign|cosh|erf
 |ldexp|lgamma|llround|log|log10|log1p|log2|lrint|malloc|memchr|memcmp|memcpy|memmem|memmove
 |memset|modf|nan|nearbyint|nextafter|pow|qsort|realloc|remainder|rint|round|scalbn|sin
 |sinh|sqrt|strchr|strcmp|strcspn|strlen|strncmp|strnlen|strpbrk|strrchr|strspn|strstr
-|strcasecmp|strncasecmp|tan|tanh|tgamma|tolower|toupper|trunc|snprintf|vsnprintf
+|crc32|strcasecmp|strncasecmp|tan|tanh|tgamma|tolower|toupper|trunc|snprintf|vsnprintf
 |__(memcpy|memmove|memset|snprintf|vsnprintf|strncat)_chk|__stack_chk_fail|__ctype_b_loc
 |__ctype_tolower_loc|__ctype_toupper_loc|_GLOBAL_OFFSET_TABLE_
 |__isinf|__isnan|__finite|__cpu_model|__cpu_indicator_init

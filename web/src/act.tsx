@@ -18,7 +18,8 @@ export function useAct(): { act: Act; said: JSX.Element | null } {
       const text = await change();
       say(text === undefined ? undefined : { text, bad: false });
     } catch (error) {
-      say({ text: (error as Error).message, bad: true });
+      say({ text: error instanceof TypeError ? "The server is not reachable. Try again later."
+        : (error as Error).message, bad: true });
     }
   };
   const said = words === undefined ? null

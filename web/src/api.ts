@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends requests to the coordinator, or reads the data embedded in a report.
 import { signal } from "@preact/signals";
+import { connection, contact, isOffline, until } from "./connection";
 import { reported, reportedFile } from "./report";
 
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
@@ -68,6 +69,11 @@ async function request(path: string, init: RequestInit): Promise<Response> {
     headers.set("X-Winnow-Token", shown); // a proxy's login may need Authorization, or remove it
   }
   const answer = await fetch(path, { ...init, headers });
+  const isOurs = answer.headers.get("Content-Type")?.includes("json") === true;
+  if ([502, 503, 504].includes(answer.status) && !isOurs) { // from a proxy
+    throw new TypeError(`the proxy responded with status ${answer.status}`);
+  }
+  contact.time = Date.now();
   if (answer.status === 401 && shown === token.value) { // else another one is tried already
     tokenWanted.value = true;
   }
@@ -82,6 +88,42 @@ async function request(path: string, init: RequestInit): Promise<Response> {
     throw new ApiError(answer.status, message.trim());
   }
   return answer;
+}
+
+/** How many are under way. */
+export const reads = signal(0);
+
+export async function getChanges<T>(fields: Record<string, string>, signal?: AbortSignal):
+Promise<T> {
+  const path = PREFIX + "changes?" + new URLSearchParams(fields).toString();
+  // Without a signal, it outlives a page that is being closed.
+  return await (await request(path, signal ? { signal } : { keepalive: true })).json() as T;
+}
+
+/** A read waits for a lost connection to return, so that views keep their data and report nothing.
+ * It fails only if it does so twice while the server responds to other requests. */
+async function read<T>(attempt: () => Promise<T>): Promise<T> {
+  for (let reachable = false; ;) {
+    await until(() => !isOffline());
+    reads.value++;
+    try {
+      return await attempt();
+    } catch (error) {
+      const again: boolean = reachable;
+      if (!(error instanceof TypeError)) { // as which fetch reports network errors
+        throw error;
+      }
+      reachable = await getChanges({}).then(() => true, () => false);
+      if (reachable && again) {
+        throw error;
+      } else if (!reachable && !isOffline()) {
+        connection.value = "lost";
+        dispatchEvent(new Event("winnow-unreachable"));
+      }
+    } finally {
+      reads.value--;
+    }
+  }
 }
 
 function fromReport<T>(path: string, fields: URLSearchParams): T | undefined {
@@ -102,8 +144,7 @@ async function look<T>(prefix: string, path: string, fields: URLSearchParams,
     return found;
   }
   const whole = prefix + path + (fields.size > 0 ? "?" + fields.toString() : "");
-  const answer = await request(whole, signal === undefined ? {} : { signal });
-  return await answer.json() as T;
+  return read(async () => await (await request(whole, signal ? { signal } : {})).json() as T);
 }
 
 /** Looks something up, as get<Sweep[]>("sweeps"). */
@@ -128,7 +169,7 @@ export async function getFile(run: string, path: string, bytes?: number): Promis
   const fields = new URLSearchParams({ run_uuid: run, path });
   const headers: Record<string, string> = bytes === undefined ? {}
     : { Range: `bytes=0-${bytes - 1}` };
-  return await (await request("get-artifact?" + fields.toString(), { headers })).blob();
+  return read(async () => (await request("get-artifact?" + fields.toString(), { headers })).blob());
 }
 
 /** Where a browser finds it by itself, which it can only where no token is asked for. */
@@ -152,7 +193,7 @@ export function post<T>(path: string, body: Json = {}): Promise<T> {
 
 /** A search of MLflow's API, which takes its fields in the body. */
 export function searchTracking<T>(path: string, body: Json): Promise<T> {
-  return send<T>(TRACKING + path, "POST", body);
+  return read(() => send<T>(TRACKING + path, "POST", body));
 }
 
 /** The newest runs for which MLflow's filter holds. */

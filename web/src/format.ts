@@ -88,6 +88,12 @@ export function apart(values: readonly unknown[], least = PRECISION): string[] {
   return values.map((value) => formatValue(value, precision));
 }
 
+/** Without the noise that the order of a sum leaves in the last digits of a result. */
+export function rounded<T>(value: T): T | number {
+  return typeof value === "number" && !Number.isInteger(value) ? Number(value.toPrecision(14))
+    : value;
+}
+
 /** "0.943 ± 0.0051": two digits of a deviation are all that it is good for. */
 export function spread(mean: number | string | null | undefined,
                        deviation?: number | string | null, precision = PRECISION): string {

@@ -1,47 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
-// A hook for data that takes several requests, or whose errors must be shown.
-import { useEffect, useState } from "preact/hooks";
+// Hooks that keep data current.
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { Answer } from "./answer";
-import { token } from "./api";
+import { ApiError, token } from "./api";
+import { follow, SLOW_MS } from "./live";
+import type { Pace } from "./live";
 
 type Load<T> = (signal: AbortSignal) => Promise<T>;
 
-/** Calls `load` whenever one of `inputs` changes. The previous data stays while it loads. */
-export function useLoad<T>(load: Load<T>, inputs: unknown[]): Answer<T> {
-  return usePolled(load, inputs, 0);
-}
+export type Pacing<T> = Pace | ((data: T) => Pace);
 
-/** A slow response makes the pause this many times as long as it took, to spare the server. */
-const PAUSE_FACTOR = 4;
+export const ONCE: Pace = { pause: Infinity };
 
-/** Also calls it again after `every` milliseconds, unless that is 0. Without `load`, the data
- * stays as it is. A failed repetition keeps the data beside its error. */
-export function usePolled<T>(load: Load<T> | undefined, inputs: unknown[],
-                             every: number | ((last: T) => number)): Answer<T> {
+const textOf = (data: unknown): string => JSON.stringify([data], (_, value: unknown) =>
+  (value instanceof Map || value instanceof Set ? [...value] : value));
+
+/** Calls `load` whenever one of `inputs` or the store changes. The previous data stays while it
+ * loads, and without `load`. A failed reload keeps the data beside its error. */
+export function useLoad<T>(load: Load<T> | undefined, inputs: unknown[],
+                           pace: Pacing<T> = {}): Answer<T> {
   const [result, setResult] = useState<Answer<T>>({});
   useEffect(() => {
-    const controller = new AbortController();
-    let timer = 0;
-    const call = async (last: Answer<T>): Promise<void> => {
-      const start = Date.now();
-      const next = await load?.(controller.signal).then((data): Answer<T> => ({ data }),
+    const end = new AbortController();
+    let last: Answer<T> | undefined;
+    const task = async (): Promise<void> => {
+      const next = await load?.(end.signal).then((data): Answer<T> => ({ data }),
         (error: unknown) => ({ ...last, error: error as Error }));
-      if (next === undefined || controller.signal.aborted) {
-        return;
-      }
-      setResult(next);
-      const pause = typeof every === "number" ? every : next.data === undefined ? 0
-        : every(next.data);
-      if (pause > 0 && window.winnowReport === undefined) {
-        timer = window.setTimeout(() => void call(next),
-          Math.max(pause, PAUSE_FACTOR * (Date.now() - start)) * (document.hidden ? 10 : 1));
+      // Most changes of the store concern other data, and must not redraw this.
+      const same = last !== undefined && (last.error ?? next?.error) === undefined &&
+        textOf(last.data) === textOf(next?.data);
+      if (next !== undefined && !same && !end.signal.aborted) {
+        setResult(last = next);
       }
     };
-    void call({});
+    void follow(task, end.signal, () => (last?.error instanceof ApiError && last.error.status >= 500
+      ? { every: SLOW_MS } : typeof pace !== "function" ? pace
+      : last?.data === undefined ? {} : pace(last.data)));
     return () => {
-      controller.abort();
-      clearTimeout(timer);
+      end.abort();
     };
-  }, [...inputs, token.value, typeof every === "number" && every]);
+  }, [...inputs, token.value, typeof pace !== "function" && pace.every]);
   return result;
+}
+
+/** A number that grows when the store has changed, for those who cache its data. */
+export function useReloads(pause: number): number {
+  const count = useRef(-1);
+  const { data = 0 } = useLoad(() => Promise.resolve(++count.current), [], { pause });
+  return data;
 }

@@ -5,10 +5,13 @@ import type { JSX } from "preact";
 import { useEffect, useErrorBoundary } from "preact/hooks";
 import { address } from "./address";
 import { setToken, token, tokenWanted } from "./api";
+import { isConnecting } from "./connection";
 import { DataView } from "./lineage/trees";
+import { watchChanges } from "./live";
 import { watchScrolling } from "./scroll_history";
 import { me, watchIdentity } from "./session";
-import { Navigation } from "./ui";
+import { Loading, Navigation } from "./ui";
+import { ConnectionNotice } from "./ui/connection_notice";
 import { Agents } from "./views/agents";
 import { ExperimentCharts } from "./views/charts";
 import { CompareView } from "./views/compare";
@@ -101,7 +104,10 @@ function Page(): JSX.Element {
   return (
     <>
       <Navigation />
-      <main>{tokenWanted.value ? <Token /> // the key discards what the previous user has loaded
+      <ConnectionNotice />
+      <main>{tokenWanted.value ? <Token />
+        : isConnecting.value ? <Loading /> // or a change could go unnoticed
+        // The key discards what the previous user has loaded.
         : <Guarded key={token.value} route={routeOf(address.value.path)} />}</main>
     </>
   );
@@ -110,6 +116,7 @@ function Page(): JSX.Element {
 const root = document.getElementById("app");
 if (root !== null) {
   if (window.winnowReport === undefined) {
+    watchChanges();
     watchIdentity();
   }
   watchScrolling();

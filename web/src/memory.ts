@@ -6,7 +6,7 @@ import { address, choiceListeners, replaceFields } from "./address";
 
 /** Without zoom and filters, which would hide data on the next visit. */
 const FIELDS = ["pin", "smooth", "lines", "baseline", "log", "outliers", "trim", "axis", "grouped",
-  "columns"];
+  "columns", "logscale"];
 const SUBJECTS_MAX = 200;
 
 type Table = "views" | "colors";

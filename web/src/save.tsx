@@ -2,6 +2,7 @@
 // "Save as": tables and plots as files.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { isOffline } from "./connection";
 
 export function download(name: string, content: Blob): void {
   const link = document.createElement("a");
@@ -32,26 +33,38 @@ export function csv(lines: unknown[][]): Blob {
   return new Blob(lines.map((line) => line.map(csvCell).join(",") + "\n"), { type: "text/csv" });
 }
 
-interface Props {
-  choices: [string, () => Promise<void>][];
+/** Browsers offer the clipboard only to HTTPS and localhost, so elsewhere this saves a file. */
+export async function copy(name: string, text: string): Promise<string> {
+  try {
+    await navigator.clipboard.writeText(text);
+    return "Copied";
+  } catch {
+    download(name, new Blob([text]));
+    return "Saved as a file";
+  }
 }
 
-export function Save({ choices }: Props): JSX.Element {
+/** A format's name, and its action, which may return a message. */
+export type Choice = [string, () => Promise<unknown>];
+
+export function Save({ choices, verb = "Save" }: { choices: Choice[]; verb?: string }):
+JSX.Element {
   const [said, say] = useState("");
-  const act = async (save: () => Promise<void>): Promise<void> => {
+  const act = async (save: Choice[1]): Promise<void> => {
     try {
-      say("…");
-      await save();
-      say("");
+      say(isOffline() ? "Waiting for the server…" : "…");
+      const message = await save();
+      say(typeof message === "string" ? message : "");
     } catch (error) {
       say((error as Error).message);
     }
   };
   return (
     <span class="save">
-      <span class="quiet">Save as</span>
+      <span class="quiet">{verb} as</span>
       {choices.map(([name, save]) => (
-        <button key={name} class="plain" onClick={() => void act(save)}>{name}</button>
+        <button key={name} class="plain" onClick={() => void act(save)}
+          aria-label={verb === "Save" ? undefined : `${verb} as ${name}`}>{name}</button>
       ))}
       {said === "" ? null : <span role="status">{said}</span>}
     </span>

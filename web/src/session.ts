@@ -2,6 +2,7 @@
 // Who the user is and what they may do. This only affects controls; the server decides.
 import { signal } from "@preact/signals";
 import { ApiError, get, getTracking, token } from "./api";
+import { follow, NORMAL_MS, SLOW_MS } from "./live";
 import { useLoad } from "./load";
 import { getRun } from "./run/tracked";
 
@@ -22,8 +23,6 @@ export interface Identity {
   /** Only from `winnow ui`: its home, while that is writable and no command runs there. */
   idle_home?: string;
 }
-
-const AVAILABILITY_POLL_MS = 3000;
 
 /** Undefined in a report, and until the server has accepted the user. */
 export const me = signal<Identity | undefined>(undefined);
@@ -50,11 +49,9 @@ export function watchIdentity(): void {
       }
     });
   }
-  setInterval(() => { // coordinators come and go
-    if (me.peek()?.unavailable !== undefined && !document.hidden) {
-      void refresh();
-    }
-  }, AVAILABILITY_POLL_MS);
+  void follow(async () => { // coordinators come and go, and the server may be another by now
+    await (me.peek() && refresh());
+  }, new AbortController().signal, () => ({ pause: me.peek()?.unavailable ? NORMAL_MS : SLOW_MS }));
 }
 
 /** `request` is a name in core/requests.def; "track" is any change through MLflow's API. */

@@ -12,6 +12,8 @@ export interface Sweep {
   deleted?: boolean;
   /** Why nothing of it is running. */
   waiting?: string;
+  /** With `gpus: auto`: how many trials share a GPU, and what limits that. */
+  gpu_sharing?: string;
   cause?: string;
   /** What continues it, if it is neither running nor finished. */
   next?: string | undefined;
@@ -71,6 +73,9 @@ export interface Trial {
   starred?: boolean;
   state: TrialState;
   interrupted?: boolean;
+  /** Of a repeated trial: its finished runs, and their standard deviation. */
+  runs?: number;
+  spread?: number | string;
   excluded?: boolean;
   exclusion_reason?: string;
   params: Record<string, unknown>;
@@ -182,9 +187,20 @@ export interface RunDetails extends FoldMean {
   tags?: Record<string, string>;
   command?: string;
   no_command?: string;
+  /** The save that belongs to its result, or else the one that is left. */
+  model?: TrialModel;
   fetch_config?: string;
   attempts_list?: Attempt[];
   steps?: Step[];
+}
+
+export interface TrialModel {
+  path: string;
+  is_directory: boolean;
+  /** Of the report that it belongs to, if the times show that. */
+  step?: number;
+  value?: number;
+  is_result?: boolean;
 }
 
 export interface Agent {

@@ -5,29 +5,9 @@
 #include "base/glob.h"
 #include "base/minmax.h"
 #include "core/work_files.h"
-#include "package/rules/entry_names.h"
+#include "package/rules/model_choice.h"
 
 #define RANK_MAX 3
-
-static bool name_is_record(const char *name)
-{
-    return file_role_of(name, false) == ROLE_DATABASE
-           || glob_match_any("*.csv *.tsv *.jsonl *.sqlite*-*", name);
-}
-
-bool path_is_log(const char *path)
-{
-    const char *name = text_base_name(path);
-    enum file_role role = file_role_of(name, false);
-    return role == ROLE_LOG || name_is_record(name)
-           || glob_match_any("*.wandb *.tfevents.* .nfs* log *log*.txt", name)
-           || (role != ROLE_MODEL && path_kind_of(path) == NAME_SHARED);
-}
-
-bool path_is_temporary(const char *path)
-{
-    return glob_match_any(".* *.tmp *.new *.part", text_base_name(path));
-}
 
 static bool has_own_content(const struct trial_file *file)
 {
@@ -41,7 +21,7 @@ bool trial_file_is_state(const struct trial_file *file)
 
 bool trial_file_is_record(const struct trial_file *file)
 {
-    return has_own_content(file) && name_is_record(text_base_name(file->name));
+    return has_own_content(file) && path_is_record(file->name);
 }
 
 static bool looks_like_model(const struct trial_file *file)
@@ -61,7 +41,7 @@ static void add_state(struct save_summary *summary, const struct trial_file *fil
     uint64_t digest = str_hash64(str_from_n((const char *)facts, sizeof facts));
     bool is_model = looks_like_model(file);
     summary->work_bytes += file->size;
-    summary->newest_ns = max_i64(summary->newest_ns, file->modified_ns);
+    summary->newest_ns = MAX_OF(summary->newest_ns, file->modified_ns);
     if (file->is_open) {
         summary->has_open = true;
         summary->open_models += is_model ? digest : 0;
@@ -70,11 +50,7 @@ static void add_state(struct save_summary *summary, const struct trial_file *fil
     summary->digest += digest;
     if (is_model) {
         summary->models += digest;
-        summary->model_ns = max_i64(summary->model_ns, file->modified_ns);
-    }
-    if (strstr(text_base_name(file->name), "best") != NULL
-        && path_is_model(file->name)) {
-        summary->best_models += digest;
+        summary->model_ns = MAX_OF(summary->model_ns, file->modified_ns);
     }
 }
 
@@ -126,6 +102,7 @@ static int checkpoint_rank(const struct trial_file *file)
 {
     const char *name = text_base_name(file->name);
     if (!trial_file_is_state(file) || !path_is_model(name) || path_is_temporary(name)
+        || text_has_head(file->name, KEPT_MODEL_DIR, '/')
         || glob_match_any("*.txt *.png", name)) {
         return 0;
     }
@@ -134,14 +111,10 @@ static int checkpoint_rank(const struct trial_file *file)
                                                                           : 2;
 }
 
-/* Within one tick of the clock, step-10 follows step-9. */
 static bool is_newer(const struct trial_file *a, const struct trial_file *b)
 {
-    if (a->modified_ns != b->modified_ns) {
-        return a->modified_ns > b->modified_ns;
-    }
-    return strlen(a->name) != strlen(b->name) ? strlen(a->name) > strlen(b->name)
-                                              : strcmp(a->name, b->name) > 0;
+    return a->modified_ns != b->modified_ns ? a->modified_ns > b->modified_ns
+                                            : path_is_later(a->name, b->name);
 }
 
 const struct trial_file *latest_checkpoint(trial_files files, const char *pattern)

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* classify.h – what the names, sizes and times of a trial's files show about its saves.
  *
- * A log is written all the time, so it is never half of a save. Records are logs in
- * which a program may keep its progress: tables and databases. Other files are state,
- * and the large ones and those with such a name are models. */
+ * A log is never half of a save. Other files are state, and the large ones and those
+ * with such a name are models. */
 #ifndef AGENT_SAVES_ENGINE_CLASSIFY_H
 #define AGENT_SAVES_ENGINE_CLASSIFY_H
 
@@ -15,17 +14,13 @@
 #define SAME_SAVE_MS 10000
 #define SAME_SAVE_NS (SAME_SAVE_MS * NS_PER_MS)
 
-/* By the path below the trial's directory, or by the name alone. */
-bool path_is_log(const char *path);
-bool path_is_temporary(const char *path);
-
 bool trial_file_is_state(const struct trial_file *file);
 bool trial_file_is_record(const struct trial_file *file);
 bool trial_file_is_model(const struct trial_file *file);
 
 /* The digests cover names, sizes and times, and are 0 without such files. */
 struct save_summary {
-    uint64_t digest, models, best_models; /* of closed files */
+    uint64_t digest, models; /* of closed files */
     uint64_t open_models;
     bool has_open;
     uint64_t record_bytes;

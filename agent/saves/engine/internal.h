@@ -35,6 +35,15 @@ void snapshots_drop_between(struct saves *saves, uint64_t after, uint64_t before
  */
 void snapshots_go_back(struct saves *saves, uint64_t from);
 
+/* ---- newest_save.c */
+
+/* The first reported step that the newest save among the files lacks; 0: none, or the
+ * times do not show it. The times are as in model_search. */
+int64_t first_unsaved_step(trial_files files,
+                           report_list reports,
+                           int64_t since_ms,
+                           struct save_lead lead);
+
 /* ---- running.c */
 
 void saves_on_started(struct saves *saves, const struct saves_event *event);
@@ -43,6 +52,14 @@ void saves_on_polled(struct saves *saves, const struct saves_event *event);
 void saves_follow_step(struct saves *saves, int64_t elapsed_ms);
 /* Drops the snapshots that were kept in case the program could not start. */
 void saves_note_training(struct saves *saves);
+
+/* ---- best_save.c */
+
+void best_save_begin(struct saves *saves, const struct saves_event *event);
+/* `room` is the space for a copy, where there are no hard links. */
+void best_save_follow(struct saves *saves, trial_files live, uint64_t room);
+void best_save_note_first(struct saves *saves, trial_files live);
+void best_save_drop(struct saves *saves);
 
 /* ---- settling.c */
 

@@ -15,7 +15,7 @@ static void index_add(struct file_index *index, struct trial_file *file, size_t 
 
 static struct file_index index_of(trial_files files)
 {
-    struct file_index index = { 0 };
+    struct file_index index = {};
     for (size_t i = 0; i < files.len; i++) {
         index_add(&index, files.ptr[i], strlen(files.ptr[i]->name));
     }
@@ -140,9 +140,12 @@ struct cut find_cut(trial_files base, trial_files live, bool is_paused)
     AUTO_INDEX struct file_index index = index_of(base);
     struct cut cut = { .is_paused = is_paused };
     bool rewrites = !is_paused && is_between_files(&index, live);
+    bool has_emptied = false;
     for (size_t i = 0; i < live.len; i++) {
         const struct trial_file *file = live.ptr[i];
         const struct trial_file *old = complete_version(&index, file);
+        has_emptied |= is_cut(&index, file, false) && file->size == 0 && old != nullptr
+                       && old->size > 0;
         if (is_cut(&index, file, is_paused)) {
             cut.scope = ROLLBACK_NEW_FILES;
             rewrites |= old != NULL;
@@ -150,6 +153,8 @@ struct cut find_cut(trial_files base, trial_files live, bool is_paused)
         cut.has_new_model |=
             !file->is_open && trial_file_is_model(file) && differs(file, old);
     }
+    /* A save can begin just before the stop, whatever the name of its first file. */
+    rewrites |= has_emptied && !cut.has_new_model;
     cut.scope = rewrites ? ROLLBACK_SAVE : cut.scope;
     return cut;
 }
@@ -279,9 +284,9 @@ static size_t own_part(const struct trial_file *file, const struct trial_file *o
 
 trial_files files_without_cut(trial_files files)
 {
-    AUTO_INDEX struct file_index cut = { 0 };
-    struct map_str closed = { 0 }; /* the newest with each base name */
-    trial_files whole = { 0 };
+    AUTO_INDEX struct file_index cut = {};
+    struct map_str closed = {}; /* the newest with each base name */
+    trial_files whole = {};
     for (size_t i = 0; i < files.len; i++) {
         struct str name = str_from(text_base_name(files.ptr[i]->name));
         const struct trial_file *known = map_str_get(&closed, name);

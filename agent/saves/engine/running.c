@@ -16,7 +16,7 @@ void saves_on_started(struct saves *saves, const struct saves_event *event)
     saves->before_step = saves->inherited;
     saves->first = saves->watch.seen;
     saves->version_at_objective = saves->watch.version;
-    saves->earlier_best_loss = saves->marks.best_loss;
+    best_save_begin(saves, event);
     saves->step =
         (struct step_watch){ .models = saves->first.models,
                              .is_unfinished = saves->start.is_resumed
@@ -53,6 +53,7 @@ void saves_note_training(struct saves *saves)
     saves->has_trained |= shows_training(saves);
     marks->went_back = saves->progress.reports.count == 0 ? marks->went_back : 0;
     marks->best_loss = fmin(marks->best_loss, saves->progress.best_loss);
+    marks->is_in_first_save &= !saves->has_trained;
     marks->failures = saves->has_trained ? 0 : marks->failures;
     saves_queue_marks(saves);
     if (saves->has_trained) {
@@ -100,9 +101,9 @@ static uint64_t make_room(struct saves *saves, const struct saves_event *event)
 static void
 take_snapshot(struct saves *saves, const struct saves_event *event, uint64_t room)
 {
-    rollback_plan((trial_files){ 0 }, event->live,
+    rollback_plan((trial_files){}, event->live,
                   (struct cut){ .scope = ROLLBACK_NOTHING }, &saves->rollback);
-    struct saves_action action = snapshot_action(saves, min_u64(room, COPY_BYTES_MAX));
+    struct saves_action action = snapshot_action(saves, MIN_OF(room, COPY_BYTES_MAX));
     action.is_running = true;
     saves_queue(saves, action);
 }
@@ -144,6 +145,7 @@ void saves_on_polled(struct saves *saves, const struct saves_event *event)
     saves->unchanged_ms = saves->watch.version == saves->watch.saved
                               ? saves->unchanged_ms + event->elapsed_ms
                               : 0;
+    best_save_note_first(saves, event->live.files);
     if (saves->progress.reports.count == 0) {
         saves->version_at_objective = saves->watch.version;
     }
@@ -152,6 +154,12 @@ void saves_on_polled(struct saves *saves, const struct saves_event *event)
     uint64_t room = make_room(saves, event);
     if (is_due && saves->marks.failures == 0) {
         take_snapshot(saves, event, room);
+    }
+    /* The training comes first. */
+    if (event->free_bytes < last_save_bytes(event->live.files)) {
+        best_save_drop(saves);
+    } else {
+        best_save_follow(saves, event->live.files, MIN_OF(room, COPY_BYTES_MAX));
     }
 }
 
@@ -162,8 +170,7 @@ bool saves_judge_first_report(const struct saves *saves,
 {
     report.gap_step = saves->config.gap_step;
     report.was_unfinished = saves->start.was_unfinished;
-    if (!saves->start.is_resumed || !saves->config.checks_steps
-        || !first_report_skips_a_step(report)) {
+    if (!saves->start.is_resumed || !first_report_skips_a_step(report)) {
         return false;
     }
     progress->skips_steps = first_report_is_comparable(report);

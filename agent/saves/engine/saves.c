@@ -20,7 +20,9 @@ struct saves saves_init(struct saves_config config)
 void saves_fini(struct saves *saves)
 {
     vec_fini(&saves->config.metric_files);
+    mem_free(saves->config.source_model.name);
     mem_free(saves->start.latest);
+    vec_fini(&saves->kept_files);
     vec_fini(&saves->watch.files);
     vec_fini(&saves->snapshots);
     rollback_fini(&saves->rollback);
@@ -96,6 +98,10 @@ void saves_action_done(struct saves *saves,
                        const struct saves_action *action,
                        enum err_code code)
 {
+    if (action->kind == SAVES_KEEP) { /* the trial can do without it */
+        saves->kept = code == ERR_OK ? action->model : saves->kept;
+        return;
+    }
     if (code != ERR_OK && saves->phase != SAVES_RUNNING) {
         vec_reset(&saves->actions);
     }

@@ -43,13 +43,34 @@ static void go_back(struct saves *saves, uint64_t from)
     reset_to_snapshot(saves);
 }
 
-/* The snapshots that it was given stay until it has trained without them. If it fails
- * without files too, they were not the cause. */
-static void fall_back(struct saves *saves)
+/* Before its first report, a program's small files are its settings. */
+static bool has_progress(const struct saves *saves)
+{
+    const struct saves_config *config = &saves->config;
+    bool found = false;
+    for (size_t i = 0; i < saves->snapshots.len && !found; i++) {
+        AUTO_VEC trial_files whole =
+            files_without_cut(saves->snapshots.ptr[i].listing.files);
+        struct save_summary summary = save_summary_of(whole);
+        found = latest_checkpoint(whole, config->pattern) != nullptr
+                || (!config->needs_latest
+                    && (summary.models != 0 || summary.record_bytes > 0
+                        || (summary.digest != 0 && config->gap_step > 0)));
+    }
+    return found && !saves->marks.is_in_first_save;
+}
+
+/* An error may have another cause than the files, so only the user discards progress.
+ * Other files stay until it has trained without them. */
+static void fall_back(struct saves *saves, bool had_error)
 {
     saves->marks.failures = saves->start.snapshot > 0 ? saves->marks.failures + 1 : 0;
-    if (saves->config.needs_files && snapshots_are_used_up(saves)) {
+    bool is_last = saves->marks.failures > 0 && snapshots_are_used_up(saves);
+    if (is_last && saves->config.needs_files) {
         saves->marks.failures = 0;
+    } else if (is_last && had_error && has_progress(saves)) {
+        saves->marks.failures = 0;
+        saves_notify(saves, SAVES_NOTICE_CANNOT_RESUME);
     }
     saves->restart =
         saves->marks.failures > 0 ? SAVES_RESTART_FALLBACK : SAVES_RESTART_NONE;
@@ -99,6 +120,19 @@ static void undo_cut(struct saves *saves, struct listing live, enum saves_end en
     end_rewind(saves);
 }
 
+/* A complete save would soon have had a snapshot. This one may lack some files. */
+static void note_first_save(struct saves *saves)
+{
+    struct listing newest = snapshot_newest(saves).listing;
+    struct save_summary was = save_summary_of(newest.files);
+    struct save_summary is = save_summary_of(saves->rollback.result);
+    if (saves->marks.gap == GAP_NONE && !newest.is_incomplete && was.models == 0
+        && (is.models != 0 || (is.open_models != 0 && was.open_models == 0))) {
+        saves->marks.is_in_first_save = true;
+        saves_queue_marks(saves);
+    }
+}
+
 /* Once the snapshot is there, the attempt's directories are released. */
 static void keep_files(struct saves *saves, uint64_t copy_bytes_max)
 {
@@ -114,7 +148,7 @@ static void keep_files(struct saves *saves, uint64_t copy_bytes_max)
 
 /* ---- before an attempt ---- */
 
-static void take_over(struct saves *saves, struct listing live)
+static void take_over(struct saves *saves, struct listing live, bool is_abandoned)
 {
     struct snapshot newest = snapshot_newest(saves);
     /* Nothing shows whether a save after the newest snapshot has had its report. */
@@ -125,6 +159,9 @@ static void take_over(struct saves *saves, struct listing live)
         saves_notify(saves, SAVES_NOTICE_UNLISTED);
     }
     undo_cut(saves, live, SAVES_KILLED);
+    if (is_abandoned) {
+        note_first_save(saves);
+    }
     keep_files(saves, UINT64_MAX);
 }
 
@@ -193,8 +230,7 @@ static void decide_start(struct saves *saves, trial_files live)
         start->snapshot = 0;
         start->adds_resume_args = false;
     }
-    start->can_go_back = start->is_resumed && saves->config.checks_steps
-                         && may_go_back(saves)
+    start->can_go_back = start->is_resumed && may_go_back(saves)
                          && (saves->snapshots.len > 1
                              || (chosen.is_unfinished && saves->config.gap_step <= 0));
     if (start->is_resumed && chosen.is_unfinished && saves->marks.skips_steps) {
@@ -221,7 +257,8 @@ void saves_on_opened(struct saves *saves, const struct saves_event *event)
         reset_to_snapshot(saves);
     } else if (event->is_abandoned
                || (newest.number == 0 && event->live.files.len > 0)) {
-        take_over(saves, event->live); /* releases before 0.6.0 took no snapshots */
+        /* Releases before 0.6.0 took no snapshots. */
+        take_over(saves, event->live, event->is_abandoned);
     } else if (may_go_back(saves) && saves->marks.skips_steps && newest.is_unfinished
                && saves->snapshots.len > 1) {
         go_back(saves, newest.number);
@@ -285,14 +322,6 @@ static bool has_saved(const struct saves *saves)
            || (saves->has_trained && now->version != saves->version_at_objective);
 }
 
-static bool has_lost_best(const struct saves *saves)
-{
-    return saves->first.best_models != 0 && saves->progress.reports.count > 0
-           && save_summary_of(saves->rollback.result).best_models
-                  != saves->first.best_models
-           && saves->progress.best_loss > saves->earlier_best_loss;
-}
-
 /* If this fails, the files stay in place, and the next attempt takes them over. So they
  * are copied only if that attempt would not know that they are complete. */
 static void settle_files(struct saves *saves, struct listing live, enum saves_end end)
@@ -300,9 +329,10 @@ static void settle_files(struct saves *saves, struct listing live, enum saves_en
     saves->step.is_unfinished &=
         saves->step.early_saves > 0 || saves->progress.reports.count == 0;
     undo_cut(saves, live, end);
-    if (end != SAVES_FAILED && has_lost_best(saves)) {
-        saves_notify(saves, SAVES_NOTICE_LOST_BEST);
+    if (end == SAVES_KILLED || end == SAVES_FAILED) {
+        note_first_save(saves);
     }
+    best_save_follow(saves, saves->rollback.result, 0);
     keep_files(saves, end == SAVES_PAUSED ? COPY_BYTES_MAX : 0);
 }
 
@@ -338,11 +368,14 @@ void saves_on_exited(struct saves *saves, const struct saves_event *event)
         go_back(saves, saves->start.snapshot);
     } else if (end == SAVES_FAILED && !saves->has_trained
                && (saves->start.snapshot > 0 || saves->start.is_fallback)) {
-        fall_back(saves);
+        fall_back(saves, event->end == SAVES_FAILED);
     } else if (saves->marks.failures > 0) {
         begin_rewind(saves);
         reset_to_snapshot(saves);
     } else if (!event->live.is_incomplete) {
         settle_files(saves, event->live, end);
+        saves->unsaved_step = first_unsaved_step(saves->rollback.result, event->reports,
+                                                 saves->first.newest_ns / NS_PER_MS + 1,
+                                                 saves_lead(saves));
     }
 }

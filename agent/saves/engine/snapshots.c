@@ -2,9 +2,11 @@
 /* snapshots.c – finds, chooses and drops the snapshots of a trial. */
 #include "agent/saves/engine/internal.h"
 
+#include "base/minmax.h"
+
 struct snapshot snapshot_before(const struct saves *saves, uint64_t number)
 {
-    struct snapshot found = { 0 };
+    struct snapshot found = {};
     for (size_t i = 0; i < saves->snapshots.len; i++) {
         found =
             saves->snapshots.ptr[i].number < number ? saves->snapshots.ptr[i] : found;
@@ -15,7 +17,7 @@ struct snapshot snapshot_before(const struct saves *saves, uint64_t number)
 struct snapshot snapshot_find(const struct saves *saves, uint64_t number)
 {
     struct snapshot found = snapshot_before(saves, number + 1);
-    return found.number == number ? found : (struct snapshot){ 0 };
+    return found.number == number ? found : (struct snapshot){};
 }
 
 struct snapshot snapshot_newest(const struct saves *saves)
@@ -61,14 +63,13 @@ struct saves_action snapshot_action(const struct saves *saves, uint64_t copy_byt
     for (size_t i = 0; i < files.len; i++) {
         bytes += files.ptr[i]->is_link ? 0 : files.ptr[i]->size;
     }
-    return (struct saves_action){
-        SAVES_SNAPSHOT,
-        (newest > saves->inherited ? newest : saves->inherited) + 1,
-        files,
-        .earlier = newest,
-        .is_unfinished = saves->step.is_unfinished && has_step,
-        .may_copy = bytes <= copy_bytes_max
-    };
+    return (struct saves_action){ SAVES_SNAPSHOT,
+                                  (MAX_OF(newest, saves->inherited)) + 1,
+                                  files,
+                                  .earlier = newest,
+                                  .is_unfinished =
+                                      saves->step.is_unfinished && has_step,
+                                  .may_copy = bytes <= copy_bytes_max };
 }
 
 void saves_miss_snapshot(struct saves *saves)

@@ -65,7 +65,7 @@ static void
 follow_files(struct save_watch *watch, trial_files files, int64_t elapsed_ms)
 {
     AUTO_VEC open_file_list closed = watch->files;
-    watch->files = (open_file_list){ 0 };
+    watch->files = (open_file_list){};
     for (size_t i = 0; i < files.len; i++) {
         if (is_open_state(files.ptr[i])) {
             vec_push(&watch->files, follow_file(&closed, files.ptr[i],
@@ -75,7 +75,7 @@ follow_files(struct save_watch *watch, trial_files files, int64_t elapsed_ms)
     int64_t longest_ms = -1;
     for (size_t i = 0; i < closed.len; i++) {
         if (!closed.ptr[i].stays_open) {
-            longest_ms = max_i64(longest_ms, closed.ptr[i].open_ms + elapsed_ms);
+            longest_ms = MAX_OF(longest_ms, closed.ptr[i].open_ms + elapsed_ms);
         }
     }
     /* Shards are opened together, and closed one after another. */
@@ -138,7 +138,7 @@ bool save_watch_step(struct save_watch *watch, trial_files files, int64_t elapse
 
 int64_t save_delay_ms(struct reports reports)
 {
-    return min_i64(reports.step_ms / DELAY_STEP_PARTS, DELAY_MS_MAX);
+    return MIN_OF(reports.step_ms / DELAY_STEP_PARTS, DELAY_MS_MAX);
 }
 
 void step_watch_step(struct step_watch *watch,
@@ -206,7 +206,7 @@ static int64_t quiet_ms(const struct stop_watch *watch, struct reports reports)
     }
     /* Otherwise a program that mostly saves would run to its end. */
     bool has_moved_on = reports.count > watch->reports + 1;
-    return max_i64(QUIET_MS_MIN, has_moved_on ? 0 : save_delay_ms(reports));
+    return MAX_OF(QUIET_MS_MIN, has_moved_on ? 0 : save_delay_ms(reports));
 }
 
 enum stop_action stop_watch_step(struct stop_watch *watch, struct stop_sample now)

@@ -615,7 +615,7 @@ enum err_code mlflow_export(struct look *look,
     if (code == ERR_OK) {
         tell(&job, config->dir);
     } else if (job.counts[TARGET_OPEN] > 0) {
-        err_set(err, code, "%s; repeat the command to resume", err->msg);
+        (void)err_set(err, code, "%s; repeat the command to resume", err->msg);
     }
     *complete_out = job.left_out == 0;
     mlruns_close(job.mlruns);

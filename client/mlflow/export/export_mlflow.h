@@ -19,6 +19,6 @@ struct mlflow_export_config {
 enum err_code mlflow_export(struct look *look,
                             const struct mlflow_export_config *config,
                             bool *complete_out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

@@ -9,7 +9,11 @@
 #include "client/mlflow/import/import_internal.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/mem.h"
@@ -44,6 +48,27 @@ static enum err_code make_incoming(struct import *import, struct err *err)
         import->incoming = mem_take(&folder);
     }
     return code;
+}
+
+/* The hash is that of the file's path and state, because its content is not read. */
+static enum err_code
+link_file(int fd, struct import_file *file, uint64_t *size_out, struct err *err)
+{
+    struct stat status;
+    AUTO_FREE char *open_as = mem_printf("/proc/self/fd/%d", fd);
+    char target[PATH_MAX] = "";
+    if (readlink(open_as, target, sizeof target - 1) < 0) {
+        return err_set_errno(err, errno, "cannot find '%s'", open_as);
+    }
+    if (fstat(fd, &status) != 0 || symlink(target, file->path) != 0) {
+        return err_set_errno(err, errno, "cannot create a link to '%s'", target);
+    }
+    AUTO_FREE char *state =
+        mem_printf("%s %lld %lld", target, (long long)status.st_size,
+                   (long long)status.st_mtim.tv_sec);
+    blob_of_bytes(state, strlen(state), &file->hash);
+    *size_out = (uint64_t)status.st_size;
+    return ERR_OK;
 }
 
 /* ---- what the source asks ---- */
@@ -102,7 +127,9 @@ take(void *ctx, size_t at, const char *path, int fd_taken, struct err *err)
     }
     file.path = mem_printf("%s/%llu", import->incoming,
                            (unsigned long long)++import->incoming_len);
-    enum err_code code = blob_copy_fd(fd, file.path, &file.hash, &size, err);
+    enum err_code code = import->config->links_artifacts
+                             ? link_file(fd, &file, &size, err)
+                             : blob_copy_fd(fd, file.path, &file.hash, &size, err);
     if (code != ERR_OK) {
         unlink(file.path);
         mem_free(file.path);
@@ -122,11 +149,10 @@ take(void *ctx, size_t at, const char *path, int fd_taken, struct err *err)
     return tracker_write(import->tracker, &note, EP_ARTIFACT_KEEP, request, err);
 }
 
-static void away(void *ctx, size_t at, enum err_code code)
+static void away(void *ctx, size_t, enum err_code code)
 {
     struct bringing *bringing = ctx;
     struct import_counts *counts = &bringing->import->counts;
-    UNUSED(at);
     if (code == ERR_UNSUPPORTED) {
         counts->files_stay++;
     } else {
@@ -151,13 +177,30 @@ enum err_code import_files(struct import *import,
 
 /* ---- to their place ---- */
 
+static enum err_code
+keep_link(const char *dir, const struct import_file *file, struct err *err)
+{
+    AUTO_FREE char *path = blob_path(dir, &file->hash);
+    if (rename(file->path, path) == 0) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *parent = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+    enum err_code code = fsx_mkdirs(parent, 0700, err);
+    return code == ERR_OK && rename(file->path, path) != 0
+               ? err_set_errno(err, errno, "cannot create '%s'", path)
+               : code;
+}
+
 void import_file_done(struct import *import, enum err_code code)
 {
     struct import_file *file = &import->files.ptr[import->files_done++];
     AUTO_FREE char *dir = artifact_files_dir(import->home);
     if (code == ERR_OK && import->file_err.code == ERR_OK) {
-        IGNORE_ERR(blob_keep_file(dir, file->path, &file->hash, &import->file_err),
-                   "it is told at the end");
+        IGNORE_ERR(
+            import->config->links_artifacts
+                ? keep_link(dir, file, &import->file_err)
+                : blob_keep_file(dir, file->path, &file->hash, &import->file_err),
+            "it is told at the end");
     } else {
         unlink(file->path);
     }

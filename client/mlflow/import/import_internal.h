@@ -94,7 +94,7 @@ void import_warn(const struct import *import);
 enum err_code import_runs(struct import *import,
                           const char *experiment_id,
                           const char *here_id,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 /* ---- import_files.c ---- */
 
@@ -102,17 +102,17 @@ enum err_code import_runs(struct import *import,
 enum err_code import_files(struct import *import,
                            const struct mlflow_holder *holders,
                            size_t len,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* A file's entry is written, or was refused. */
 void import_file_done(struct import *import, enum err_code code);
 void import_files_end(struct import *import);
 
 /* ---- import_registry.c ---- */
 
-enum err_code import_registry(struct import *import, struct err *err) MUST_USE;
+enum err_code import_registry(struct import *import, struct err *err);
 enum err_code import_logged_models(struct import *import,
                                    const char *experiment_id,
                                    const char *here_id,
-                                   struct err *err) MUST_USE;
+                                   struct err *err);
 
 #endif

@@ -133,12 +133,11 @@ struct experiments {
     json_t *chosen;
 };
 
-static enum err_code choose(void *ctx, json_t *page, struct err *err)
+static enum err_code choose(void *ctx, json_t *page, struct err *)
 {
     struct experiments *experiments = ctx;
     size_t i = 0;
     json_t *experiment = NULL;
-    UNUSED(err);
     json_array_foreach(page, i, experiment)
     {
         const char *name = json_str(experiment, "name");
@@ -205,7 +204,7 @@ static enum err_code import_experiment(struct import *import,
 static enum err_code
 import_one(struct import *import, const json_t *experiment, struct err *err)
 {
-    struct err own = { 0 };
+    struct err own = {};
     const char *id = json_str(experiment, "experiment_id");
     AUTO_FREE char *here = NULL;
     enum err_code code = ERR_OK;
@@ -321,7 +320,7 @@ enum err_code mlflow_import(const struct mlflow_import_config *config,
         import_warn(&import);
         *summary_out = import_summary(&import);
     } else if (import.counts.runs_new + import.counts.runs_more > 0) {
-        err_set(err, code, "%s; repeat the command to resume", err->msg);
+        (void)err_set(err, code, "%s; repeat the command to resume", err->msg);
     }
     import_fini(&import);
     return code;

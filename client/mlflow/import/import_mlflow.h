@@ -18,8 +18,9 @@ struct mlflow_import_config {
     size_t experiments_len;
     bool dry_run;
     bool no_artifacts;
-    bool quiet;    /* no progress lines */
-    warn_fn *warn; /* gets progress lines and skipped items */
+    bool links_artifacts; /* instead of copying them; only for a source on this disk */
+    bool quiet;           /* no progress lines */
+    warn_fn *warn;        /* gets progress lines and skipped items */
 };
 
 /* *summary_out is a new object of counts; "left_out" counts the items that remain
@@ -27,6 +28,6 @@ struct mlflow_import_config {
  * NULL. */
 enum err_code mlflow_import(const struct mlflow_import_config *config,
                             json_t **summary_out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 #endif

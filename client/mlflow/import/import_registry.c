@@ -9,6 +9,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/str.h"
 #include "client/mlflow/registry_words.h"
 
@@ -68,7 +69,7 @@ static int64_t highest_here(const json_t *model)
     const json_t *latest = json_object_get(model, "latest_versions");
     for (size_t i = 0; i < json_array_size(latest); i++) {
         int64_t number = import_number(json_array_get(latest, i), "version");
-        highest = number > highest ? number : highest;
+        highest = MAX_OF(number, highest);
     }
     return highest;
 }
@@ -97,7 +98,7 @@ static enum err_code take_model(struct import *import, json_t *model, struct err
         import_pairs_new(json_object_get(model, "tags"), json_object_get(here, "tags"));
     int64_t listed = import_number(model, "highest_version");
     int64_t tagged = json_int(import->tagged_highest, name);
-    int64_t highest = listed > tagged ? listed : tagged;
+    int64_t highest = MAX_OF(listed, tagged);
     AUTO_FREE char *what = mem_printf("registered model '%s'", name);
     json_push(import->models, json_incref(model));
     if (here != NULL) {
@@ -163,7 +164,7 @@ static char *uri_of_source(struct import *import, const char *source)
 static bool names_imported_files(const struct import *import, const char *source)
 {
     struct str rest = str_from(source);
-    struct str previous = { 0 };
+    struct str previous = {};
     struct str part;
     while (str_split_next(&rest, '/', &part)) {
         if (str_eq_c(part, "artifacts") && map_str_has(&import->seen, previous)) {
@@ -483,7 +484,7 @@ static void note_tagged_versions(struct import *import, const json_t *info)
 static enum err_code take_logged(void *ctx, json_t *models, struct err *err)
 {
     const struct logged *of = ctx;
-    VEC(struct mlflow_holder) holders = { 0 };
+    VEC(struct mlflow_holder) holders = {};
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < json_array_size(models) && code == ERR_OK; i++) {
         const json_t *model = json_array_get(models, i);

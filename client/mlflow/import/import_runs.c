@@ -251,7 +251,7 @@ write_end(struct page *page, const struct arrival *run, struct err *err)
 
 static enum err_code bring_files(struct page *page, struct err *err)
 {
-    VEC(struct mlflow_holder) holders = { 0 };
+    VEC(struct mlflow_holder) holders = {};
     for (size_t i = 0; i < page->runs.len; i++) {
         const struct arrival *run = &page->runs.ptr[i];
         const char *uri = json_str(json_object_get(run->there, "info"), "artifact_uri");

@@ -223,7 +223,7 @@ static void take_outcome(struct tracker *tracker,
     if (waiting->name == NULL) {
         json_decref(tracker->answer);
         tracker->answer = json_incref(said);
-        tracker->error = (struct err){ 0 };
+        tracker->error = (struct err){};
         IGNORE_ERR(err_set(&tracker->error, code, "%s", words), "kept for its asker");
     } else {
         tracker->done(tracker->ctx, &note, code, words);
@@ -287,7 +287,7 @@ static enum err_code write_to_store(struct tracker *tracker, struct err *err)
     AUTO_FREE struct track_op **ops = mem_alloc_array(len, sizeof *ops);
     AUTO_FREE size_t *whose = mem_alloc_array(len, sizeof *whose);
     for (size_t i = 0; i < len; i++) {
-        struct err own = { 0 };
+        struct err own = {};
         struct waiting *waiting = &tracker->waiting.ptr[i];
         if (endpoint_check(waiting->endpoint, waiting->request, &own) != ERR_OK) {
             AUTO_JSON json_t *said = json_string(own.msg);

@@ -35,7 +35,7 @@ struct tracker_config {
  * is closed. Errors as store_open and client_open. */
 enum err_code tracker_open(const struct tracker_config *config,
                            struct tracker **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 /* What is not flushed is lost. NULL is fine. */
 void tracker_close(struct tracker *tracker);
 
@@ -45,13 +45,13 @@ enum err_code tracker_read(struct tracker *tracker,
                            enum endpoint_id endpoint,
                            json_t *request,
                            json_t **out,
-                           struct err *err) MUST_USE;
+                           struct err *err);
 
 /* "HASH SIZE" of a file of a run or logged model (owned); ERR_NOTFOUND. */
 enum err_code tracker_find_file(struct tracker *tracker,
                                 const char *holder,
                                 const char *path,
-                                char **text_out) MUST_USE;
+                                char **text_out);
 /* It holds the home itself: nobody else writes there. */
 bool tracker_is_alone(const struct tracker *tracker);
 /* False for sweeps and trials of this home, and for what is not here. */
@@ -63,14 +63,14 @@ enum err_code tracker_write(struct tracker *tracker,
                             const struct tracker_note *note,
                             enum endpoint_id endpoint,
                             json_t *request,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 /* All is on disk when this returns. */
-enum err_code tracker_flush(struct tracker *tracker, struct err *err) MUST_USE;
+enum err_code tracker_flush(struct tracker *tracker, struct err *err);
 /* Writes at once and gives the answer (a new reference) or the request's own error. */
 enum err_code tracker_ask(struct tracker *tracker,
                           enum endpoint_id endpoint,
                           json_t *request,
                           json_t **out,
-                          struct err *err) MUST_USE;
+                          struct err *err);
 
 #endif

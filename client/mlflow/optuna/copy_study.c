@@ -142,7 +142,7 @@ enum err_code copy_study(const struct mlflow_import_config *config,
                          struct err *err)
 {
     AUTO_POINTS_FILE struct points_file file = { .study = NULL };
-    const struct map_str known = { 0 };
+    const struct map_str known = {};
     const struct study_choice choice = { name, config->warn, false };
     AUTO_JSON json_t *experiments = ray_find_experiments(config->source);
     enum err_code code =

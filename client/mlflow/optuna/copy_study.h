@@ -9,7 +9,6 @@
  * of mlflow_import with "id" and "name" of the parent run, "unfinished" (skipped
  * trials) and "notes". A repeated copy adds only what is new. If trials that
  * were copied differ now, the study gets another copy, named NAME-2, NAME-3, …. */
-MUST_USE
 enum err_code copy_study(const struct mlflow_import_config *config,
                          const char *name,
                          json_t **summary_out,

@@ -8,6 +8,7 @@
 #include "base/base.h"
 #include "base/json_reader.h"
 #include "base/loose_json.h"
+#include "base/minmax.h"
 #include "client/mlflow/source_internal.h"
 #include "client/points/points.h"
 #include "core/optuna_tags.h"
@@ -232,7 +233,7 @@ static json_t *parent_run(const json_t *study)
         int64_t start = json_int(json_array_get(trials, i), "start_time");
         int64_t end = json_int(json_array_get(trials, i), "end_time");
         start_ms = start_ms == 0 || (start != 0 && start < start_ms) ? start : start_ms;
-        end_ms = end > end_ms ? end : end_ms;
+        end_ms = MAX_OF(end, end_ms);
     }
     json_t *info = json_object_with("run_name", json_text(study, "optuna_study"));
     json_put_str(info, "status", "FINISHED");
@@ -301,12 +302,11 @@ list_runs(struct study_source *self, mlflow_page_fn fn, void *ctx, struct err *e
 
 static enum err_code study_list(struct mlflow_source *source,
                                 enum mlflow_kind kind,
-                                const char *experiment_id,
+                                const char *,
                                 mlflow_page_fn fn,
                                 void *ctx,
                                 struct err *err)
 {
-    UNUSED(experiment_id);
     if (kind != MLFLOW_EXPERIMENTS) {
         return kind == MLFLOW_RUNS ? list_runs(self_of(source), fn, ctx, err) : ERR_OK;
     }
@@ -325,7 +325,7 @@ static enum err_code study_points(struct mlflow_source *source,
                                   struct err *err)
 {
     const struct study_source *self = self_of(source);
-    AUTO_VEC VEC(struct history_point) points = { 0 };
+    AUTO_VEC VEC(struct history_point) points = {};
     enum err_code code = ERR_OK;
     for (size_t m = 0; m < len && code == ERR_OK; m++) {
         const json_t *history = json_object_get(
@@ -343,13 +343,9 @@ static enum err_code study_points(struct mlflow_source *source,
 }
 
 /* A study has nothing besides its runs. */
-static enum err_code study_survey(struct mlflow_source *source,
-                                  struct mlflow_survey *survey,
-                                  struct err *err)
+static enum err_code
+study_survey(struct mlflow_source *, struct mlflow_survey *, struct err *)
 {
-    UNUSED(source);
-    UNUSED(survey);
-    UNUSED(err);
     return ERR_OK;
 }
 

@@ -38,18 +38,15 @@ bool engine_peer_may_fetch(const struct engine *engine,
 /* The trial behind a request that an agent forwards. */
 struct forwarder {
     const char *owner; /* of its sweep; "": the home's owner */
-    uint64_t run_key;  /* 0: one of several trials */
+    uint64_t run_key;
 };
 
-/* `key` is NULL for older agents, which do not name the attempt; then the owner is
- * known only if all of the agent's attempts have the same. With `has_users` false,
- * owners make no difference. ERR_DENIED: no such attempt is running there. */
+/* ERR_DENIED: no such attempt is running there. */
 enum err_code engine_find_forwarder(const struct engine *engine,
                                     uint64_t peer,
-                                    const struct attempt_key *key,
-                                    bool has_users,
+                                    struct attempt_key key,
                                     struct forwarder *out,
-                                    struct err *err) MUST_USE;
+                                    struct err *err);
 
 /* ---- engine_agent.c: sessions and leases of agents. */
 
@@ -167,6 +164,9 @@ void failure_set_wait(struct engine *engine,
 /* Decides which of its failed trials are to move, and whether it is suspected. */
 void place_review(struct engine *engine, struct place *place);
 void agent_review_places(struct engine *engine, const struct agent *agent);
+/* A trial that waits to move is replaced meanwhile, so more can wait to run again than
+ * the budget has left. Returns how many of them go before this one. */
+uint32_t trial_reruns_ahead(const struct trial *trial);
 /* Starts the trials for which a slot is free. */
 void place_move_trials(struct engine *engine,
                        struct place *place,
@@ -219,31 +219,6 @@ void agent_set_quarantined(struct engine *engine,
 /* Whether an attempt that started was left to run: a recall stops only unstarted ones.
  */
 bool ran_undisturbed(enum stop_reason stop);
-
-/* ---- outdated.c: reports trials that an older agent runs differently than recorded.
- */
-
-/* If the agent would pass one of the trial's values in another spelling, or give a
- * pruner other steps or series, appends that to the cause of the assignment, and warns
- * once per sweep in the log and in a tag. */
-void outdated_check(struct engine *engine,
-                    const struct agent *agent,
-                    const struct trial *trial,
-                    struct strbuf *cause,
-                    struct effects *effects);
-
-/* The minimum agent version (SWEEP_RULES) that the sweep needs. */
-struct agent_need outdated_needs(const struct sweep *sweep);
-/* The sweep needs features that the agent lacks, so the agent gets none of its trials.
- */
-bool outdated_cannot_run(const struct agent *agent, const struct sweep *sweep);
-/* A connected agent that is too old for the sweep, or NULL. */
-const struct agent *outdated_find(const struct engine *engine,
-                                  const struct sweep *sweep);
-/* Warns once per sweep if there is such an agent. */
-void outdated_warn_unused(struct engine *engine,
-                          struct sweep *sweep,
-                          struct effects *effects);
 
 /* ---- quarantine.c: keeps trials off suspected and faulty nodes and GPUs. */
 

@@ -35,7 +35,7 @@ const char *agent_missing_secret(const struct agent *agent, const struct sweep *
 
 bool agent_is_eligible(const struct agent *agent, const struct sweep *sweep)
 {
-    return agent_serves_owner(agent, sweep) && !outdated_cannot_run(agent, sweep)
+    return agent_serves_owner(agent, sweep)
            && agent_missing_secret(agent, sweep) == NULL
            && agent->group == sweep->group;
 }
@@ -153,35 +153,22 @@ bool engine_peer_may_fetch(const struct engine *engine, uint64_t peer, const cha
 
 enum err_code engine_find_forwarder(const struct engine *engine,
                                     uint64_t peer,
-                                    const struct attempt_key *key,
-                                    bool has_users,
+                                    struct attempt_key key,
                                     struct forwarder *out,
                                     struct err *err)
 {
     const struct agent *agent = map_u64_get(&engine->peers, peer);
-    struct forwarder found = { .owner = NULL };
     if (agent == NULL) {
         return err_set(err, ERR_AGAIN, "the trial's agent is reconnecting");
     }
     LIST_FOREACH (node, &agent->attempts) {
         const struct attempt *attempt = container_of(node, struct attempt, agent_node);
-        const char *owner = attempt->trial->sweep->user->name;
-        if (key != NULL && !attempt_key_eq(*key, attempt_key_of(attempt))) {
-            continue;
+        if (attempt_key_eq(key, attempt_key_of(attempt))) {
+            *out = (struct forwarder){ attempt->trial->sweep->user->name,
+                                       attempt->trial->run_key };
+            return ERR_OK;
         }
-        if (has_users && found.owner != NULL && strcmp(found.owner, owner) != 0) {
-            return err_set(err, ERR_DENIED,
-                           "agent '%s' runs trials of several users and is too old to "
-                           "tell their requests apart; upgrade it",
-                           agent->id);
-        }
-        found.run_key = found.owner == NULL ? attempt->trial->run_key : 0;
-        found.owner = owner;
     }
-    if (found.owner == NULL) {
-        return err_set(err, ERR_DENIED,
-                       "an agent can only forward requests of its running trials");
-    }
-    *out = found;
-    return ERR_OK;
+    return err_set(err, ERR_DENIED,
+                   "an agent can only forward requests of its running trials");
 }

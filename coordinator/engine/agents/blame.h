@@ -6,7 +6,7 @@
 enum blame {
     BLAME_UNKNOWN, /* an attempt at another place may tell */
     BLAME_POINT,
-    BLAME_NEIGHBOR, /* another process on its GPU */
+    BLAME_NEIGHBOR, /* its GPU had too little room for it */
     BLAME_GPU,
     BLAME_NODE
 };
@@ -22,7 +22,8 @@ enum evidence {
     SEEN_FAILED_ELSEWHERE = 1u << 6,
     SEEN_PLACE_WORKS = 1u << 7, /* a trial succeeded here, and none has failed since */
     SEEN_FULL_DISK = 1u << 8,
-    SEEN_FULL_DISK_ELSEWHERE = 1u << 9
+    SEEN_FULL_DISK_ELSEWHERE = 1u << 9,
+    SEEN_SMALL_GPU = 1u << 10 /* a larger one exists */
 };
 
 enum blame blame_for(unsigned evidence);

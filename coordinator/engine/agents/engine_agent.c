@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
@@ -197,6 +198,7 @@ void engine_on_heartbeat(struct engine *engine,
     struct agent *agent = engine_heard(engine, event, effects);
     if (agent != NULL && agent->gpu_mask != 0) {
         agent->gpu_load = event->as.heartbeat.gpu_load;
+        pace_see_load(agent);
         agent_reindex(agent);
     }
     if (agent != NULL && event->as.heartbeat.leaving) {
@@ -428,7 +430,7 @@ static void lose_old_boots(struct engine *engine,
                            const struct msg_hello *hello,
                            struct effects *effects)
 {
-    AUTO_VEC VEC(struct attempt *) old = { 0 };
+    AUTO_VEC VEC(struct attempt *) old = {};
     LIST_FOREACH (node, &agent->attempts) {
         struct attempt *attempt = container_of(node, struct attempt, agent_node);
         if (attempt->boot < hello->boot && !has_spooled(hello, attempt)) {
@@ -549,7 +551,6 @@ static void set_text(char **field, const char *text)
 static void agent_set_offer(struct agent *agent, const struct msg_hello *hello)
 {
     agent->pid = hello->pid;
-    agent->rules = hello->rules != 0 ? hello->rules : SWEEP_RULES;
     agent->confined = hello->confined;
     set_text(&agent->key_name, hello->user);
     set_text(&agent->owner, hello->owner);
@@ -560,7 +561,7 @@ static void agent_set_offer(struct agent *agent, const struct msg_hello *hello)
     agent->gpu_mask = hello->gpu_mask;
     agent->gpu_load = hello->gpu_load;
     agent->uses_busy_gpus = hello->uses_busy_gpus;
-    agent->nodes = hello->nodes > 1 ? hello->nodes : 1;
+    agent->nodes = MAX_OF(hello->nodes, 1);
     agent->only_sweep = hello->only_sweep;
     agent->wanted = 0;
 }
@@ -612,7 +613,7 @@ static struct mono last_heard(const struct engine *engine,
     const struct agent *known =
         map_str_get(&engine->agents_by_id, str_from(hello->agent_id));
     bool was_heard = known != NULL && known->boot == hello->boot && known->slots > 0;
-    return was_heard ? known->seen : (struct mono){ 0 };
+    return was_heard ? known->seen : (struct mono){};
 }
 
 void engine_on_hello(struct engine *engine,
@@ -688,7 +689,7 @@ bool engine_knows_peer(const struct engine *engine, uint64_t peer)
 bool engine_peer_can_wait(const struct engine *engine, uint64_t peer)
 {
     const struct agent *agent = map_u64_get(&engine->peers, peer);
-    return agent != NULL && agent->rules >= 10 && !agent->leaving;
+    return agent != NULL && !agent->leaving;
 }
 
 /* ---- on demand ---- */
@@ -714,9 +715,7 @@ void engine_on_bye(struct engine *engine,
     if (agent == NULL) {
         return;
     }
-    /* Earlier agents send no saves. */
-    agent->has_left =
-        agent->rules >= 10 && agent->leaving && list_is_empty(&agent->attempts);
+    agent->has_left = agent->leaving && list_is_empty(&agent->attempts);
     LIST_FOREACH_SAFE (node, next, &agent->attempts) {
         struct attempt *attempt = container_of(node, struct attempt, agent_node);
         engine_lose(engine, attempt, attempt->started, "its agent said goodbye",

@@ -40,7 +40,7 @@ static struct matches find_beginning(const struct engine *engine, const char *te
 
 static const char *nearest(const struct engine *engine, const char *text)
 {
-    AUTO_VEC VEC(const char *) ids = { 0 };
+    AUTO_VEC VEC(const char *) ids = {};
     size_t pos = 0;
     void *item = NULL;
     while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
@@ -68,13 +68,14 @@ find_agent(const struct engine *engine, const char *text, struct err *err)
     }
     const char *near = nearest(engine, text);
     if (len > 1) {
-        err_set(err, ERR_NOTFOUND,
-                "'%s' is ambiguous: it matches %zu agents; use a longer prefix", text,
-                len);
+        (void)err_set(err, ERR_NOTFOUND,
+                      "'%s' is ambiguous: it matches %zu agents; use a longer prefix",
+                      text, len);
     } else if (near != NULL) {
-        err_set(err, ERR_NOTFOUND, "no agent '%s', did you mean '%s'?", text, near);
+        (void)err_set(err, ERR_NOTFOUND, "no agent '%s', did you mean '%s'?", text,
+                      near);
     } else {
-        err_set(err, ERR_NOTFOUND, "no agent '%s'", text);
+        (void)err_set(err, ERR_NOTFOUND, "no agent '%s'", text);
     }
     return NULL;
 }
@@ -178,7 +179,7 @@ void engine_on_drain(struct engine *engine,
                      struct effects *effects)
 {
     const struct ev_drain *drain = &event->as.drain;
-    struct err err = { 0 };
+    struct err err = {};
     const struct agent *agent = find_agent(engine, drain->agent, &err);
     bool is_id = agent != NULL && strcmp(agent->id, drain->agent) == 0;
     const char *host = is_id ? NULL : find_host(engine, drain->agent);

@@ -77,7 +77,7 @@ static size_t failure_limit(const struct place *place)
     size_t limit = now.is_proven
                        ? SUSPECT_FAILURES + now.running
                        : SUSPECT_FIRST_FAILURES + now.running - now.replacements;
-    return min_u64(limit, PLACE_FAILURES_MAX);
+    return MIN_OF(limit, PLACE_FAILURES_MAX);
 }
 
 bool place_fails_often(const struct place *place)
@@ -429,6 +429,39 @@ static void end_waits(struct engine *engine, const struct trial *trial)
             failure_set_wait(engine, failure, MOVE_NONE);
         }
     }
+}
+
+static bool awaits_rerun(const struct trial *trial)
+{
+    for (size_t i = 0; trial->move_waits > 0 && i < trial->failed_on.len; i++) {
+        const struct failure *failure =
+            place_find_failure(trial->failed_on.ptr[i], trial);
+        if (failure != nullptr && failure->wait == MOVE_AWAITS_SLOT) {
+            return true;
+        }
+    }
+    return trial->past != nullptr && trial->past->held
+           && trial->past->awaits != GPU_ANY;
+}
+
+/* The earliest go first, so that a search has the same points as without the fault.
+ * Until there is a result, no place is known to be better, so replacements start. */
+uint32_t trial_reruns_ahead(const struct trial *trial)
+{
+    const struct sweep *sweep = trial->sweep;
+    const struct budget *budget = &sweep->spec->budget;
+    bool has_too_many = budget->trials > 0 && !budget->count_failed
+                        && sweep->held.len + sweep->moves_waiting > 0
+                        && sweep_begun(sweep) + sweep->moves_waiting > budget->trials;
+    if (!has_too_many || trial->of != nullptr
+        || !(trial->attempts == 0 ? has_results(sweep) : awaits_rerun(trial))) {
+        return 0;
+    }
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < trial->number; i++) {
+        count += awaits_rerun(sweep->trials.ptr[i]);
+    }
+    return count;
 }
 
 void place_move_trials(struct engine *engine,

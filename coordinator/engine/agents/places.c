@@ -5,6 +5,7 @@
 #include "coordinator/engine/agents/agents.h"
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "coordinator/engine/schedule/schedule.h"
 
 /* An attempt that fails after so long is not repeated without a suspicion. */
@@ -51,8 +52,8 @@ void place_watch(struct engine *engine, struct place *place)
 void place_schedule_probe(const struct engine *engine, struct place *place)
 {
     int64_t left_ms = place->failed_ms + PROBE_INTERVAL_MS - engine->wall.ms;
-    left_ms = left_ms < PROBE_INTERVAL_MS ? left_ms : PROBE_INTERVAL_MS;
-    place->probe_at = mono_add_ms(engine->now, left_ms > 0 ? left_ms : 0);
+    left_ms = MIN_OF(left_ms, PROBE_INTERVAL_MS);
+    place->probe_at = mono_add_ms(engine->now, MAX_OF(left_ms, 0));
 }
 
 void place_destroy(struct place *place)
@@ -236,7 +237,12 @@ unsigned attempt_evidence(const struct attempt *attempt, const struct rec_ended 
     seen |= ended->end == END_OOM || ended->end == END_TIMEOUT ? SEEN_OVER_LIMIT : 0;
     seen |= ended->gpu_out_of_memory ? SEEN_GPU_OUT_OF_MEMORY : 0;
     seen |= ended->gpu_was_busy ? SEEN_BUSY_GPU : 0;
-    seen |= attempt->has_shared_gpu ? SEEN_SHARED_GPU : 0;
+    seen |= ended->gpu_was_small ? SEEN_SMALL_GPU : 0;
+    /* Earlier releases recorded only the lack of memory. */
+    seen |=
+        ended->gpu_was_shared || (ended->gpu_out_of_memory && attempt->has_shared_gpu)
+            ? SEEN_SHARED_GPU
+            : 0;
     seen |= attempt->lacked_space ? SEEN_FULL_DISK : 0;
     const struct place *full = attempt->trial->full_node;
     seen |= full != NULL && full != attempt->agent->node ? SEEN_FULL_DISK_ELSEWHERE : 0;

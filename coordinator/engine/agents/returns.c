@@ -133,7 +133,7 @@ void engine_await_others(struct engine *engine,
         || mono_before(engine->now, engine->next_grace)) {
         return;
     }
-    AUTO_VEC agent_list silent = { 0 };
+    AUTO_VEC agent_list silent = {};
     find_silent(engine, &silent);
     for (size_t i = 0; i < silent.len; i++) {
         struct agent *other = silent.ptr[i];
@@ -186,10 +186,13 @@ static bool may_return(const struct engine *engine,
                        const struct lost_attempt *lost)
 {
     const struct sweep *sweep = trial->sweep;
+    /* A sweep that starts nothing more still waits for the attempts that run. */
+    bool is_wanted = (trial->live != nullptr && !trial->live->suspect)
+                     || !sweep_is_over(engine, sweep, nullptr);
     return lost->has_points && is_undisturbed(lost->attempt)
            && is_undisturbed(trial->live) && !is_outdated(trial, lost)
            && !shares_directory(trial, lost) && sweep->server == NULL
-           && sweep->spec->population == NULL && !sweep_is_over(engine, sweep, NULL);
+           && sweep->spec->population == NULL && is_wanted;
 }
 
 /* Both run the same program, so the number of their reports measures progress. Unlike

@@ -38,6 +38,7 @@
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/in_place.h"
 #include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
@@ -359,6 +360,7 @@ apply_sweep_state(struct engine *engine, const struct record *record, struct err
         && sweep->spec->population == NULL) {
         sweep_end_standby(sweep);
     }
+    apply_population_winner(sweep);
     sweep->drain = record->as.sweep_state.drain;
     sweep->paused_by_user = to == SWEEP_PAUSED && record->as.sweep_state.by_user;
     sweep->rest_notified = false;
@@ -571,12 +573,16 @@ apply_excluded(struct engine *engine, const struct record *record, struct err *e
                        trial->number);
     }
     struct sweep *sweep = trial->sweep;
+    /* It was excluded as it ended, so the ranking and the patience are right. */
+    bool never_ranked = trial->excluded && !trial->was_excluded;
     trial->excluded = !record->as.excluded.undo;
     trial->was_excluded = true;
     if (!record->as.excluded.continues) {
         keep_rank_all(sweep);
         sweep_rank_confirmed(sweep);
-        sweep_rank_again(sweep);
+        if (!never_ranked) {
+            sweep_rank_again(sweep);
+        }
         sweep_learn_again(sweep);
         stopping_exclusions_changed(sweep);
         engine_notify_nothing_old(sweep);
@@ -600,6 +606,7 @@ apply_kind(struct engine *engine, const struct record *record, struct err *err)
     case REC_PROJECT:
     case REC_PRIOR:
     case REC_MODEL:
+    case REC_PACKING:
         return apply_of_sweep(engine, record, err);
     case REC_AGENT:
         apply_agent(engine, record);
@@ -656,6 +663,21 @@ static bool may_add_stops(enum record_kind kind)
     return kind == REC_ASSIGNED || kind == REC_ADOPTED || kind == REC_SWEEP_STATE;
 }
 
+/* Whether a cell may start a trial then depends on the others. */
+static void mark_cells_dirty(struct engine *engine,
+                             const struct sweep *sweep,
+                             const struct record *record)
+{
+    const struct cells *matrix = sweep->matrix;
+    bool take_turns =
+        matrix != nullptr
+        && (sweep_representative(sweep)->overlap != OVERLAP_ALLOWED
+            || (record->kind == REC_PROJECT && sweep == matrix->all.ptr[0]));
+    for (size_t i = 0; take_turns && i < matrix->all.len; i++) {
+        sweep_mark_dirty(engine, matrix->all.ptr[i]);
+    }
+}
+
 enum err_code
 engine_apply(struct engine *engine, const struct record *record, struct err *err)
 {
@@ -674,6 +696,7 @@ engine_apply(struct engine *engine, const struct record *record, struct err *err
     if (record_is_event(record->kind)) {
         if (sweep != NULL) {
             sweep_promotions_changed(sweep);
+            mark_cells_dirty(engine, sweep, record);
         }
         engine->last = record->time.ms > engine->last.ms ? record->time : engine->last;
     }
@@ -683,13 +706,14 @@ engine_apply(struct engine *engine, const struct record *record, struct err *err
 void engine_emit(struct engine *engine, struct effects *effects, struct record *record)
 {
     record->time = engine->wall;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = engine_apply(engine, record, &err);
     ASSERT(code == ERR_OK);
     struct effect effect = { .kind = FX_PERSIST, .as.record = record_clone(record) };
     vec_push(&effects->list, effect);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): a further run has none of its own */
 static void trial_destroy(struct trial *trial)
 {
     for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
@@ -718,6 +742,7 @@ void sweep_destroy(struct sweep *sweep)
         return;
     }
     heap_fini(&sweep->holds);
+    vec_fini(&sweep->packing.levels);
     vec_destroy_all(&sweep->trials, trial_destroy);
     map_str_fini(&sweep->names);
     map_u64_fini(&sweep->earlier);

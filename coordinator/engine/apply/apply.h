@@ -8,7 +8,6 @@
 /* ---- apply.c: applies records to the engine's state. */
 
 /* Applies one record. ERR_CORRUPT: it is inconsistent with the current state. */
-MUST_USE
 enum err_code
 engine_apply(struct engine *engine, const struct record *record, struct err *err);
 
@@ -23,6 +22,9 @@ bool trial_has_result(const struct trial *trial);
  * and the objective keeps the best of its steps. The one definition for the engine; the
  * store's is in standings.h. */
 bool trial_ranks(const struct trial *trial);
+/* Its result includes a training value, while other runs have validation values. False
+ * once its exclusion is recorded, so that a user can undo that. */
+bool trial_lacks_validation(const struct trial *trial);
 
 /* Finished and pruned trials. */
 uint32_t sweep_done(const struct sweep *sweep);
@@ -115,6 +117,12 @@ struct sweep_spec_input engine_spec_input(const struct engine *engine,
                                           const char *source,
                                           const char *text,
                                           const char *mlproject);
+/* Parses a file that is submitted for this sweep, with the defaults that it began with.
+ */
+enum err_code sweep_parse_file(const struct sweep *sweep,
+                               struct sweep_spec_input input,
+                               struct sweep_spec **spec_out,
+                               struct err *err);
 /* Whether both have the same pruning configuration. */
 bool spec_same_rules(const struct sweep_spec *a, const struct sweep_spec *b);
 /* Appends a revision; copies the strings and takes ownership of the spec. */
@@ -132,7 +140,6 @@ void sweep_free_revisions(struct sweep *sweep);
 /* Whether the command or code has changed since its newest attempt was assigned. */
 bool trial_ran_old_program(const struct trial *trial);
 /* REC_SWEEP_EDITED, REC_PROJECT and REC_PRIOR of this sweep. */
-MUST_USE
 enum err_code apply_to_sweep(const struct engine *engine,
                              struct sweep *sweep,
                              const struct record *record,
@@ -172,9 +179,8 @@ void trial_next_point(const struct trial *trial, const struct space *to, double 
 
 void trial_mark_enqueued(struct trial *trial);
 /* A note with an empty value removes the parameter. */
-enum err_code apply_taken(struct trial *trial,
-                          const struct rec_taken *taken,
-                          struct err *err) MUST_USE;
+enum err_code
+apply_taken(struct trial *trial, const struct rec_taken *taken, struct err *err);
 /* trial_next_point for a new attempt; valid as long as the trial. */
 const double *trial_keep_point(struct trial *trial, const struct space *to);
 /* NULL allowed. */

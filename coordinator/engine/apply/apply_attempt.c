@@ -11,7 +11,9 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/lost_attempt.h"
 #include "coordinator/engine/apply/seeds.h"
+#include "coordinator/engine/curves/continuation.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/in_place.h"
 #include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
@@ -35,6 +37,8 @@ static void attempt_count(struct attempt *attempt)
     if (!attempt->prefetch) {
         const struct resources *need = &attempt->revision->spec->run.resources;
         attempt->size = agent_slots_for(attempt->agent, need);
+        attempt->runs_alone =
+            sweep_overlap(sweep) == OVERLAP_CHECKING && !sweep_awaits_turn(sweep);
         sweep->occupying++;
         sweep->load += attempt->size;
     }
@@ -105,11 +109,6 @@ need_attempt(const struct engine *engine, const struct record *record, struct er
 
 /* ---- one function a kind ---- */
 
-static bool follows_steps(const struct sweep *sweep)
-{
-    return sweep->rules >= 10 && !sweep->spec->no_objective;
-}
-
 enum err_code
 apply_assigned(struct engine *engine, const struct record *record, struct err *err)
 {
@@ -158,13 +157,11 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     if (trial->of == NULL && !trial_has_checkpoint(trial)) { /* that keeps its seed */
         trial->seed = seed_in_file(trial, attempt->revision->spec, 1);
     }
-    if (assigned->checkpoint || trial->joined != NULL || follows_steps(trial->sweep)) {
+    if (assigned->checkpoint || trial->joined != NULL
+        || !trial->sweep->spec->no_objective) {
         trial->joined = trial->joined != NULL ? trial->joined : joined_create(more);
         trial->joined->let_go = false;
         trial->joined->has_directory = assigned->checkpoint;
-        if (trial->sweep->rules >= 4) {
-            joined_keep_best(trial->joined);
-        }
         joined_assigned(trial->joined, attempt->number);
     }
     trial->resumed = false;
@@ -254,17 +251,14 @@ static void apply_started(struct attempt *attempt, const struct rec_started *sta
         joined->from_scratch &= attempt->trial->member == NULL; /* it began at a rung */
         joined->is_in_home = attempt->trial->sweep->saves_in_home = started->is_in_home;
     }
-    if (has_directory && started->resumed) {
-        apply_continuation(attempt, CONTINUATION_JOINED);
-    } else if (joined != NULL && joined->parts.len > 1 && !joined->from_scratch
-               && follows_steps(attempt->trial->sweep)
-               && attempt->trial->member == NULL) { /* it may have its source's files */
+    enum continuation continuation = continuation_at_start(attempt, started);
+    if (continuation == CONTINUATION_SILENT) {
         attempt->may_continue = true;
         attempt->discards_resume = has_directory && !attempt->fresh
                                    && attempt->trial->last_end == END_CANCELLED
                                    && joined->parts.ptr[joined->parts.len - 2].resumed;
     } else {
-        apply_continuation(attempt, CONTINUATION_NONE);
+        apply_continuation(attempt, continuation);
     }
 }
 
@@ -337,7 +331,16 @@ static enum err_code apply_adopted(struct attempt *attempt,
 
 static bool was_crowded_out(const struct rec_ended *ended)
 {
-    return ended->gpu_out_of_memory && !ended->counts;
+    return (ended->gpu_out_of_memory || ended->gpu_was_shared) && !ended->counts;
+}
+
+static enum gpu_need gpu_need_after(const struct attempt *attempt,
+                                    const struct rec_ended *ended)
+{
+    if (ended->gpu_was_small) {
+        return GPU_LARGEST;
+    }
+    return attempt->has_shared_gpu ? GPU_WHOLE : GPU_FREE;
 }
 
 /* Another trial at that point would hardly end better. */
@@ -353,6 +356,9 @@ static bool is_at_fault(const struct rec_ended *ended)
 /* The trial's attempt is over; what the next one can go on from is kept. */
 static void trial_rests(struct trial *trial)
 {
+    if (sweep_state_is_final(trial->sweep->state)) {
+        apply_population_winner(trial->sweep);
+    }
     trial_end_curve(trial);
     if (!trial_may_resume(trial)) {
         joined_destroy(trial->joined);
@@ -395,6 +401,19 @@ static void joined_take_end(const struct attempt *attempt, const struct record *
     }
 }
 
+static void trial_take_value(struct trial *trial, const struct rec_ended *ended)
+{
+    trial->unvalidated = ended->unvalidated;
+    trial->sweep->has_validated |= ended->validated;
+    trial->excluded |= trial_lacks_validation(trial);
+    trial->steps = ended->steps;
+    trial_set_more(trial, ended->results, ended->results_len);
+    trial_set_value(trial, ended->value, ended->step);
+    keep_rank(trial);
+    apply_own_run_over(trial);
+    trial_improves(trial);
+}
+
 static enum err_code apply_ended(struct engine *engine,
                                  struct attempt *attempt,
                                  const struct record *record,
@@ -406,8 +425,9 @@ static enum err_code apply_ended(struct engine *engine,
     int32_t rung = ended->standby ? attempt->stop_rung : -1;
     enum retry_cause cause = retry_cause_of(ended->end);
     bool counts = ended->counts && cause != RETRY_CAUSE_NR;
-    enum gpu_need need = attempt->has_shared_gpu ? GPU_WHOLE : GPU_FREE;
-    uint32_t free_mib = attempt_free_mib(attempt);
+    enum gpu_need need = gpu_need_after(attempt, ended);
+    uint32_t free_mib =
+        agent_free_mib(agent, attempt->gpu_mask, gpus_in(attempt->gpu_mask));
     attempt->lacked_space = cause_is(record->cause, CAUSE_NO_SPACE);
     lost_attempts_see_end(engine, attempt, ended);
     places_note_end(engine, attempt, ended, record->time);
@@ -446,12 +466,7 @@ static enum err_code apply_ended(struct engine *engine,
         standby_set(&trial->sweep->stopping.standby, trial->number, rung);
     }
     if (code == ERR_OK && ended->has_value) {
-        trial->steps = ended->steps;
-        trial_set_more(trial, ended->results, ended->results_len);
-        trial_set_value(trial, ended->value, ended->step);
-        keep_rank(trial);
-        apply_own_run_over(trial);
-        trial_improves(trial);
+        trial_take_value(trial, ended);
     } else if (code == ERR_OK && trial_state_is_final(trial->state)) {
         trial->has_value = false; /* what it had when it was stopped before */
     }
@@ -532,6 +547,7 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
     case REC_MODEL:
     case REC_EXCLUDED:
     case REC_POPULATION:
+    case REC_PACKING:
     case REC_POOL:
     case REC_JOB:
     case RECORD_KIND_NR:

@@ -13,19 +13,20 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/json.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply_internal.h"
 #include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/in_place.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/project_tags.h"
 #include "core/repeat.h"
-#include "core/spec/expr.h"
 #include "core/spec/fidelity.h"
+#include "core/spec/former_defaults.h"
 #include "core/spec/guess.h"
 #include "core/spec/space_map.h"
 #include "core/spec/spec_keys.h"
@@ -48,6 +49,21 @@ struct sweep_spec_input engine_spec_input(const struct engine *engine,
         .samplers = engine->samplers,
         .pruners = engine->pruners,
     };
+}
+
+enum err_code sweep_parse_file(const struct sweep *sweep,
+                               struct sweep_spec_input input,
+                               struct sweep_spec **spec_out,
+                               struct err *err)
+{
+    AUTO_FREE char *given = mem_strndup(input.text, input.text_len);
+    AUTO_FREE char *text = former_defaults_add(given, sweep->rules);
+    if (strcmp(text, given) != 0) {
+        input.text = text;
+        input.text_len = strlen(text);
+    }
+    input.rules = &sweep->rules;
+    return sweep_spec_parse(&input, spec_out, err);
 }
 
 const struct revision *sweep_newest(const struct sweep *sweep)
@@ -80,10 +96,10 @@ const struct revision *trial_file(const struct trial *trial)
     return revision_of_repeat(first, file, !confirms || trial->takes_edits);
 }
 
-/* Sweeps with earlier rules took no notice of such an edit, and must replay so. */
 static bool is_old_program(const struct sweep *sweep, const struct revision *revision)
 {
-    return sweep->rules >= 7 && revision->program != sweep_newest(sweep)->program;
+    return rules_notice_program_edits(sweep->rules)
+           && revision->program != sweep_newest(sweep)->program;
 }
 
 bool trial_ran_old_program(const struct trial *trial)
@@ -102,9 +118,9 @@ static bool same_program_keys(const struct revision *a, const struct revision *b
     struct str key;
     while (str_split_next(&rest, ',', &key)) {
         key = str_trim(key);
-        /* Earlier rules took `params` for part of the space, and must replay so. */
         if (spec_key_change(key).kind == CHANGE_PROGRAM
-            && (a->spec->rules >= 8 || !str_starts(key, STR_LIT("params.")))) {
+            && (rules_count_params_as_program(a->spec->rules)
+                || !str_starts(key, STR_LIT("params.")))) {
             return false;
         }
     }
@@ -137,122 +153,23 @@ bool spec_same_rules(const struct sweep_spec *a, const struct sweep_spec *b)
     return strcmp(strbuf_cstr(&text_a), strbuf_cstr(&text_b)) == 0;
 }
 
-/* Agents measure resource usage only if a result refers to a system metric. */
-static bool measures_more(const struct sweep_spec *spec)
-{
-    bool found = false;
-    for (size_t i = 1; i < results_len(spec); i++) {
-        found = found
-                || str_starts(str_from(results_at(spec, i)->metric),
-                              STR_LIT(SYSTEM_METRICS));
-    }
-    return found;
-}
-
-static void put_first_objective(const struct sweep_spec *spec, struct strbuf *out)
-{
-    strbuf_adds(out, "{metric: ");
-    spec_print_text(spec->objective.metric, out);
-    strbuf_addf(out, ", goal: %s}", goal_name(spec->objective.goal));
-}
-
-static void
-change_sent(const char *text, const char *key, const char *value, char **sent)
-{
-    AUTO_STRBUF struct strbuf out = STRBUF_INIT(YAML_BYTES_MAX);
-    const char *now = *sent != NULL ? *sent : text;
-    if (spec_text_set(now, "sweep.yaml", key, value, &out, NULL) == ERR_OK) {
-        mem_free(*sent);
-        *sent = strbuf_take(&out);
-    }
-}
-
-/* With the step or grid, if these make the agent pass a float as an integer. */
-static void put_numbered_range(const struct space *space, size_t i, struct strbuf *out)
-{
-    const struct param *param = &space->params[i];
-    bool integral = space_is_integral(space, i);
-    strbuf_adds(out, param->kind == PARAM_INT ? "{int: [" : "{float: [");
-    space_print_bound(space, i, param->low, out);
-    strbuf_adds(out, ", ");
-    space_print_bound(space, i, param->high, out);
-    strbuf_addc(out, ']');
-    if (integral && param->step > 0) {
-        strbuf_adds(out, ", step: ");
-        space_print_bound(space, i, param->step, out);
-    } else if (integral && param->grid > 0) {
-        strbuf_addf(out, ", grid: %u%s", param->grid, param->log ? ", scale: log" : "");
-    }
-}
-
-/* Parameters whose bounds are others, with numbers. */
-static void number_bounds(const char *text, const struct space *space, char **sent)
-{
-    for (size_t i = 0; i < space->len && space->bounds_len > 0; i++) {
-        const struct param *param = &space->params[i];
-        if (param->low_name != NULL || param->high_name != NULL) {
-            AUTO_FREE char *key = mem_printf("space.%s", param->name);
-            AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
-            put_numbered_range(space, i, &value);
-            if (param->when != NULL) {
-                strbuf_adds(&value, ", when: ");
-                json_emit_str(str_from(expr_text(param->when)), &value);
-            }
-            strbuf_addc(&value, '}');
-            change_sent(text, key, strbuf_cstr(&value), sent);
-        }
-    }
-}
-
-/* Who is notified, whose turn it is, which points are tried, what their results are
- * compared by and what becomes of a model are not the agents' business, and those of
- * earlier releases do not know the keys. NULL: the text as it is. */
-static char *text_for_agents(const char *text, const struct sweep_spec *spec)
+/* Without the keys that agents do not need, some of which hold secrets, and with the
+ * goals, whose default depends on an agent's release. Owned; NULL: the text as it is.
+ */
+static char *text_for_agents(const char *text, uint32_t rules)
 {
     AUTO_YAML struct yaml_node *root = NULL;
     IGNORE_ERR(yaml_parse(text, strlen(text), "", &root, NULL), "it gave the spec");
-    /* Since rules 4, agents choose a series for each objective and constraint. */
-    const bool judges =
-        spec->rules < 4 && results_len(spec) > 1 && !measures_more(spec);
-    AUTO_STRBUF struct strbuf first = STRBUF_INIT(YAML_BYTES_MAX);
-    AUTO_STRBUF struct strbuf kept = STRBUF_INIT(YAML_BYTES_MAX);
-    /* Agents divide their CPUs by it, and older ones do not know `auto`. */
-    AUTO_FREE char *parallel =
-        spec->run.parallel > 0 ? mem_printf("%u", spec->run.parallel) : NULL;
-    put_first_objective(spec, &first);
-    spec_print_kept(spec, &kept);
-    const struct {
-        const char *key, *value; /* NULL removes the key */
-        bool applies;
-    } changes[] = {
-        { "artifacts", strbuf_cstr(&kept), spec->model.path != NULL },
-        { "repeats", NULL, spec->seeds_len == 0 },
-        { "keep_files", NULL,
-          !spec->project.keeps_files || spec->agent_need.rules < 5 },
-        { "spelling", NULL, !spec->space->overrides_spelling },
-        { "run.parallel", parallel, spec->run.parallel_auto },
-        { "run.resources.nodes", NULL, spec->run.resources.nodes <= 1 },
-        { "budget", "{trials: 1}",
-          spec->budget.patience.trials > 0 || spec_find(root, "budget.count") != NULL },
-        { "constraints", NULL, judges },
-        { "objectives", NULL, judges },
-        { "objective", strbuf_cstr(&first), judges },
-    };
     const struct spec_key_names hidden = spec_keys_with(KEY_NOT_SENT);
-    AUTO_FREE char *sent = NULL;
+    AUTO_FREE char *sent = mem_strdup(text);
+    former_defaults_state_goals(&sent, rules);
     for (size_t i = 0; i < hidden.len; i++) {
         if (spec_find(root, hidden.ptr[i]) != NULL) {
-            change_sent(text, hidden.ptr[i], NULL, &sent);
+            IGNORE_ERR(spec_text_replace(&sent, hidden.ptr[i], NULL, NULL),
+                       "it has the key");
         }
     }
-    for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
-        if (changes[i].applies
-            && (changes[i].value != NULL || spec_find(root, changes[i].key) != NULL)) {
-            change_sent(text, changes[i].key, changes[i].value, &sent);
-        }
-    }
-    number_bounds(text, spec->space, &sent);
-    return mem_take(&sent);
+    return strcmp(sent, text) != 0 ? mem_take(&sent) : nullptr;
 }
 
 /* Which of the gathered results are those of the revision; false: one is not. */
@@ -310,7 +227,7 @@ void sweep_add_revision(struct sweep *sweep,
     struct revision *revision = mem_alloc(sizeof *revision);
     revision->number = (uint32_t)sweep->revisions.len + 1;
     revision->text = mem_strdup(text);
-    revision->sent = text_for_agents(text, spec);
+    revision->sent = text_for_agents(text, spec->rules);
     revision->mlproject = mem_strdup(mlproject);
     revision->project = mem_strdup(project);
     revision->spec = spec;
@@ -456,8 +373,7 @@ static enum err_code apply_edited(const struct engine *engine,
     sweep_add_revision(sweep, edited->text, edited->mlproject, edited->project, spec);
     sweep->revisions.ptr[sweep->revisions.len - 1]->submitted = edited->submitted;
     /* The results of an ended sweep say little about where and how it continues. */
-    if (is_old_program(sweep, previous)
-        || (sweep->rules >= 10 && sweep_state_is_final(sweep->state))) {
+    if (is_old_program(sweep, previous) || sweep_state_is_final(sweep->state)) {
         sweep->failed_since = sweep->too_large_since = sweep->ended_since = 0;
     }
     sweep_read_step_key(sweep, edited->tags, edited->tags_len);
@@ -471,7 +387,6 @@ static enum err_code apply_edited(const struct engine *engine,
         return ERR_OK;
     }
     unprepared_forget(sweep);
-    sweep_find_moved_seeds(sweep);
     if (spec->repeats.most != before->repeats.most) {
         sweep_rank_confirmed(sweep);
     }
@@ -498,13 +413,14 @@ static void apply_code_change(struct sweep *sweep, const struct record *record)
     const struct rec_project *said = &record->as.project;
     for (size_t i = 0; i < said->tags_len; i++) {
         int64_t ms = 0;
+        in_place_apply_tag(sweep, &said->tags[i]);
         if (strcmp(said->tags[i].name, TAG_PROJECT_CHANGED) == 0) {
             give_edits_to_repeats(sweep);
         }
         if (strcmp(said->tags[i].name, TAG_PROJECT_CHANGED_AT) == 0
             && num_parse_i64(str_from(said->tags[i].value), &ms) == ERR_OK) {
             /* A file server's clock may be ahead. */
-            sweep->code_changed_ms = ms < record->time.ms ? ms : record->time.ms;
+            sweep->code_changed_ms = MIN_OF(ms, record->time.ms);
             sweep->failed_since = sweep->too_large_since = sweep->ended_since = 0;
             sweep_learn_again(sweep);
         }
@@ -559,6 +475,10 @@ enum err_code apply_to_sweep(const struct engine *engine,
         sweep->model.trial = record->as.model.trial;
         mem_free(sweep->model.cause);
         sweep->model.cause = mem_strdup(record->cause);
+        return ERR_OK;
+    }
+    if (record->kind == REC_PACKING) {
+        packing_apply(sweep, &record->as.packing);
         return ERR_OK;
     }
     ASSERT(record->kind == REC_PRIOR);

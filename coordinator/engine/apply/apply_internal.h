@@ -21,7 +21,6 @@ void queue_add_new(struct trial *trial);
 /* It is outside the space, and has a result or may get one. */
 bool trial_is_kept_outside(const struct trial *trial);
 /* The only writer of trial->state. Retried trials go to the head of the queue. */
-MUST_USE
 enum err_code trial_move(struct trial *trial, enum trial_state to, struct err *err);
 /* Ranks the trials again after the confirmed ones or their runs have changed. */
 void sweep_rank_confirmed(struct sweep *sweep);
@@ -44,11 +43,9 @@ void trial_set_more(struct trial *trial,
 /* NULL allowed. */
 void attempt_free(struct attempt *attempt);
 /* REC_ASSIGNED. */
-MUST_USE
 enum err_code
 apply_assigned(struct engine *engine, const struct record *record, struct err *err);
 /* Records that concern an attempt that was assigned. */
-MUST_USE
 enum err_code
 apply_to_attempt(struct engine *engine, const struct record *record, struct err *err);
 

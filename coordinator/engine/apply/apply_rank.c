@@ -9,7 +9,9 @@
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "base/owned.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/trials/trials.h"
+#include "core/merit.h"
 #include "core/spec/fidelity.h"
 
 void trial_results(const struct trial *trial, double *out)
@@ -48,17 +50,28 @@ double trial_missed(const struct trial *trial)
     return results_missed(trial->sweep->spec, results);
 }
 
-/* Whether a pruned trial has all results, each read as the best of its steps. */
+/* Whether a pruned trial has all results, each read as the best of its steps. Any
+ * reading counts for the members of a population that has ended before they did. */
 static bool keeps_results(const struct trial *trial)
 {
-    const struct sweep_spec *spec = trial->sweep->spec;
+    const struct sweep *sweep = trial->sweep;
+    const struct sweep_spec *spec = sweep->spec;
     double results[RESULTS_MAX];
     if (spec->outputs_len > 0) {
         return false; /* it was stopped before it wrote them */
     }
+    bool is_member = spec->population != nullptr
+                     && standby_rung(&sweep->stopping.standby, trial->number) >= 0;
+    if (spec->population != nullptr && !is_member
+        && rules_rank_only_members(sweep->rules)) {
+        return false;
+    }
+    bool is_final = is_member && sweep_state_is_final(sweep->state)
+                    && sweep->counts[TRIAL_FINISHED] == 0;
     trial_results(trial, results);
     for (size_t i = 0; i < results_len(spec); i++) {
-        if (!objective_keeps_best(results_at(spec, i)) || isnan(results[i])) {
+        if ((!is_final && !objective_keeps_best(results_at(spec, i)))
+            || isnan(results[i])) {
             return false;
         }
     }
@@ -78,6 +91,29 @@ bool trial_ranks(const struct trial *trial)
                || (trial->state == TRIAL_PRUNED && keeps_results(trial)));
 }
 
+bool trial_lacks_validation(const struct trial *trial)
+{
+    const struct sweep *sweep = trial->sweep;
+    /* The members of a population wait at the same step, and train on. */
+    if (!sweep->has_validated || sweep->spec->population != nullptr
+        || !trial_has_result(trial) || trial->was_excluded) {
+        return false;
+    }
+    /* Pruners compare training curves if only the end has a held-out value. Such a
+     * trial is harmless unless it can win. */
+    if (trial->state == TRIAL_PRUNED
+        && !objective_keeps_best(&sweep->spec->objective)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < trial_run_count(trial); i++) {
+        const struct trial *run = trial_run_at(trial, i);
+        if (run->unvalidated && run_counts(run, sweep->spec)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static double ranked_value(const struct trial *trial)
 {
     return trial_is_confirmed(trial) ? trial->runs->ranked_value : trial->value;
@@ -88,39 +124,48 @@ static uint32_t lost_runs(const struct trial *trial)
     return trial->runs != NULL && !trial->runs->confirmed ? trial->runs->failed : 0;
 }
 
-static bool is_better(const struct trial *a, const struct trial *b)
+/* Fills `results` if the sweep has more than its objective. */
+static struct merit merit_of(const struct trial *trial, double *results)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    struct merit merit = {
+        .missed = trial_shortfall(trial),
+        .lost_runs = spec->more_len == 0 ? lost_runs(trial) : 0,
+        .loss = objective_loss(&spec->objective, ranked_value(trial)),
+    };
+    if (results_len(spec) > 1) {
+        trial_results(trial, results);
+        merit.missed += results_missed(spec, results);
+    }
+    return merit;
+}
+
+static int trials_cmp(const struct trial *a, const struct trial *b)
 {
     const struct sweep_spec *spec = a->sweep->spec;
-    double of_a[RESULTS_MAX];
-    double of_b[RESULTS_MAX];
-    if (spec->fidelity.name != NULL && trial_shortfall(a) != trial_shortfall(b)) {
-        return trial_shortfall(a) < trial_shortfall(b);
+    double of_a[RESULTS_MAX] = {};
+    double of_b[RESULTS_MAX] = {};
+    const struct merit merits[] = { merit_of(a, of_a), merit_of(b, of_b) };
+    int order = merit_cmp(&merits[0], &merits[1]);
+    for (size_t i = 1; i < objectives_len(spec) && order == 0; i++) {
+        order = loss_cmp(objective_loss(results_at(spec, i), of_a[i]),
+                         objective_loss(results_at(spec, i), of_b[i]));
     }
-    if (lost_runs(a) != lost_runs(b) && spec->more_len == 0
-        && trial_missed(a) == trial_missed(b)) {
-        return lost_runs(a) < lost_runs(b);
-    }
-    if (results_len(spec) == 1) { /* nearly all sweeps */
-        return objective_better(&spec->objective, ranked_value(a), ranked_value(b));
-    }
-    trial_results(a, of_a);
-    trial_results(b, of_b);
-    of_a[0] = ranked_value(a);
-    of_b[0] = ranked_value(b);
-    return results_before(spec, of_a, of_b);
+    return order;
 }
 
 bool trials_tie(const struct trial *a, const struct trial *b)
 {
-    return !is_better(a, b) && !is_better(b, a);
+    return trials_cmp(a, b) == 0;
 }
 
 bool trial_is_before(const struct trial *a, const struct trial *b)
 {
+    int order = trials_cmp(a, b);
     /* The store breaks ties by number, and its best trial must keep its files. */
-    return is_better(a, b)
-           || (a->sweep->rules >= TIE_BY_NUMBER_RULES && a->number < b->number
-               && !is_better(b, a));
+    return order < 0
+           || (order == 0 && rules_break_ties_by_number(a->sweep->rules)
+               && a->number < b->number);
 }
 
 static void rank(struct trial *trial)
@@ -159,7 +204,7 @@ void trial_goes_on(const struct trial *trial)
     sweep_find_best(sweep);
     /* The runner-up was no improvement when it ended, so patience would count from an
      * even earlier trial. */
-    if (sweep->rules >= 8 && sweep->best != NULL && sweep->best != trial) {
+    if (sweep->best != NULL && sweep->best != trial) {
         trial_improves(sweep->best);
     }
 }
@@ -169,7 +214,7 @@ static void add_front(struct sweep *sweep, struct improvement found)
     const struct sweep_spec *spec = sweep->spec;
     size_t dims = spec->more_len + 1;
     double *AUTO_FREE rows = mem_alloc_array(sweep->pareto.len * dims, sizeof *rows);
-    double results[RESULTS_MAX] = { 0 };
+    double results[RESULTS_MAX] = {};
     for (size_t i = 0; i < sweep->pareto.len; i++) {
         trial_results(sweep->pareto.ptr[i], results);
         for (size_t k = 0; k < dims; k++) {
@@ -193,8 +238,7 @@ void trial_improves(const struct trial *trial)
     if (sweep->spec->more_len == 0 && sweep->best == trial) {
         found.loss = objective_loss(&sweep->spec->objective, trial->value);
         /* It may have overtaken better values of trials with failed seeds. */
-        if (sweep->rules >= 9 && sweep->spec->repeats.most > 1
-            && !trial_is_confirmed(trial)) {
+        if (sweep->spec->repeats.most > 1 && !trial_is_confirmed(trial)) {
             improve_forget_overtaken(improved, found);
         }
         improve_add(improved, found);

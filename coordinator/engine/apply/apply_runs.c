@@ -106,10 +106,10 @@ static bool read_confirmed(const struct trial *trial, struct confirmed *out)
 
 void sweep_rank_confirmed(struct sweep *sweep)
 {
-    if (sweep->rules < CONFIRMED_RULES || sweep->spec->more_len > 0) {
+    if (!rules_rank_by_repeats(sweep->rules) || sweep->spec->more_len > 0) {
         return;
     }
-    AUTO_VEC VEC(struct confirmed) all = { 0 };
+    AUTO_VEC VEC(struct confirmed) all = {};
     bool affected = false;
     for (size_t i = 0; i < sweep->trials.len; i++) {
         struct trial *trial = sweep->trials.ptr[i];
@@ -144,6 +144,7 @@ apply_runs_over(struct trial *trial, const struct rec_trial_state *to, struct er
     }
     enum err_code code = trial_move(trial, to->state, err);
     if (code == ERR_OK) {
+        trial->excluded |= trial_lacks_validation(trial);
         trial->value = to->runs.value;
         if (trial->runs != NULL) {
             trial->runs->combined = to->runs.len;

@@ -27,7 +27,7 @@ static struct attempt *attempt_clone(const struct attempt *attempt)
     struct attempt *clone = mem_dup(attempt, sizeof *attempt);
     size_t more = results_len(attempt->trial->sweep->gathers->spec) - 1;
     clone->more = more > 0 ? mem_dup(attempt->more, more * sizeof *clone->more) : NULL;
-    clone->agent_node = (struct list_node){ 0 };
+    clone->agent_node = (struct list_node){};
     clone->limits_sent = 0;
     clone->may_continue = attempt->was_silent;
     return clone;

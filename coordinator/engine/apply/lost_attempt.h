@@ -33,7 +33,7 @@ void lost_attempts_see_end(const struct engine *engine,
 struct lost_attempt *trial_lost_attempt(const struct trial *trial, uint32_t number);
 /* Makes it the live attempt again, still suspect, and withdraws the later ones. */
 enum err_code
-lost_attempt_restore(struct trial *trial, uint32_t number, struct err *err) MUST_USE;
+lost_attempt_restore(struct trial *trial, uint32_t number, struct err *err);
 /* Those from this number on. */
 void trial_forget_lost(struct trial *trial, uint32_t from);
 

@@ -6,6 +6,7 @@
 
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/trials/population.h"
+#include "core/spec/spec_continue.h"
 #include "core/spec/spec_seeds.h"
 
 uint32_t
@@ -15,7 +16,7 @@ seed_in_file(const struct trial *run, const struct sweep_spec *spec, uint32_t po
     uint32_t trial = run_of_number(run->number).trial;
     uint32_t number = run_number(trial, trial < RUNS_TRIALS_MAX ? position : 1);
     /* An edit of `search.seed` must not remove runs. */
-    return spec->seeds_len > 0 || (spec->continues != NULL && position == 1)
+    return spec->seeds_len > 0 || spec_inherits_seed(spec, number)
                ? spec_run_seed(spec, number)
                : seed_of_run(run->revision->spec->seed, number);
 }
@@ -25,7 +26,7 @@ bool file_has_seed(const struct trial *run,
                    uint32_t seed)
 {
     bool found = false;
-    for (uint32_t i = 1; i <= spec->repeats.most && !found; i++) {
+    for (uint32_t i = 1; i <= spec_trial_runs(spec, run->number) && !found; i++) {
         found = seed_in_file(run, spec, i) == seed;
     }
     return found;
@@ -69,20 +70,7 @@ void repeat_choose_seed(struct trial *repeat, bool retries_first)
            && trial_has_seed(repeat->of, repeat->seed)) {
         repeat->seed = seed_in_file(repeat, sweep->spec, ++position);
     }
-    repeat->is_extra = position > sweep->spec->repeats.most;
-    sweep->has_moved_seeds |= run_seed_has_moved(repeat, trial_file(repeat));
-}
-
-void sweep_find_moved_seeds(struct sweep *sweep)
-{
-    for (size_t i = 0; i < sweep->trials.len; i++) {
-        const struct trial *trial = sweep->trials.ptr[i];
-        for (uint32_t k = 0; trial->ran_as != 0 && k < trial_run_count(trial); k++) {
-            const struct trial *run = trial_run_at(trial, k);
-            sweep->has_moved_seeds |= run->state != TRIAL_FINISHED
-                                      && run_seed_has_moved(run, trial_file(run));
-        }
-    }
+    repeat->is_extra = position > spec_trial_runs(sweep->spec, repeat->number);
 }
 
 bool first_run_failed(const struct trial *trial)

@@ -35,8 +35,6 @@ bool run_seed_has_moved(const struct trial *run, const struct revision *file);
 
 /* Gives a new repeat the first seed that its trial lacks, or that of its first run. */
 void repeat_choose_seed(struct trial *repeat, bool retries_first);
-/* Updates `has_moved_seeds` after an edit. */
-void sweep_find_moved_seeds(struct sweep *sweep);
 
 /* The run that has the trial's model: itself, or after a failed first run, the first
  * finished repeat. */

@@ -10,12 +10,10 @@
 /* ---- engine_data.c: the identity of a sweep's data, and of a workflow's step. */
 
 /* ERR_INVALID unless the client has pinned every input. */
-MUST_USE
 enum err_code data_check_pinned(const struct sweep_spec *spec, struct err *err);
 
 /* ERR_STATE, naming the input, unless both files have the same data under the same
  * names. Its location may differ. */
-MUST_USE
 enum err_code data_check_same(const struct sweep_spec *was,
                               const struct sweep_spec *spec,
                               struct err *err);
@@ -73,7 +71,7 @@ enum err_code engine_rename_cell(struct engine *engine,
                                  struct sweep *cell,
                                  const char *name,
                                  struct effects *effects,
-                                 struct err *err) MUST_USE;
+                                 struct err *err);
 /* Lets a stopped sweep run again. False: it cannot, as when its budget is used up. */
 bool engine_restart_stopped(struct engine *engine,
                             struct sweep *sweep,
@@ -117,7 +115,6 @@ void engine_queue_guess(struct engine *engine,
 
 /* Reads the results submitted for the spec's `import`; *list_out is unchanged if there
  * are none. On an error the sweep must not be created. */
-MUST_USE
 enum err_code engine_read_imports(const struct ev_submit *submit,
                                   const struct sweep_spec *spec,
                                   json_t **list_out,

@@ -168,7 +168,7 @@ void engine_on_confirm(struct engine *engine,
                        struct effects *effects)
 {
     const struct ev_steer *steer = &event->as.steer;
-    struct err err = { 0 };
+    struct err err = {};
     size_t len = 0;
     AUTO_FREE struct trial **best = NULL;
     if (pick(sweep, &steer->confirm, &best, &len, &err) != ERR_OK

@@ -602,8 +602,7 @@ static enum err_code edit_prepare(struct engine *engine,
     struct sweep_spec_input input =
         engine_spec_input(engine, ev->source, ev->text, edit->mlproject);
     input.command_optional = edit->was->command == NULL;
-    input.rules = &edit->sweep->rules;
-    code = sweep_spec_parse(&input, &edit->spec, err);
+    code = sweep_parse_file(edit->sweep, input, &edit->spec, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -641,7 +640,7 @@ void engine_on_edit(struct engine *engine,
                     const struct event *event,
                     struct effects *effects)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct edit edit = { .sweep = sweep, .keys = STRBUF_INIT(CAUSE_BYTES_MAX) };
     enum err_code code = edit_prepare(engine, &event->as.steer, &edit, &err);
     if (code == ERR_OK) {

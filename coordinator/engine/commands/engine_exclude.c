@@ -121,8 +121,8 @@ void engine_on_exclude(struct engine *engine,
                        struct effects *effects)
 {
     const struct ev_steer *steer = &event->as.steer;
-    AUTO_VEC struct trial_list trials = { 0 };
-    struct err err = { 0 };
+    AUTO_VEC struct trial_list trials = {};
+    struct err err = {};
     if (trials_select(sweep, &steer->trials, &trials, &err) != ERR_OK
         || check_exclusion(sweep, steer, &err) != ERR_OK) {
         engine_reply(effects, event->token, err.code, mem_strdup(err.msg));

@@ -50,7 +50,7 @@ static json_t *steer_cell(struct engine *engine,
     ASSERT(last.kind == FX_REPLY);
     AUTO_FREE char *text = last.as.reply.text;
     if (last.as.reply.code != ERR_OK) {
-        err_set(err, last.as.reply.code, "%s", text);
+        (void)err_set(err, last.as.reply.code, "%s", text);
         return NULL;
     }
     json_t *reply = NULL;
@@ -99,7 +99,7 @@ void engine_steer_matrix(struct engine *engine,
     AUTO_SWEEP_SELECTION struct sweep_selection matrix =
         engine_select(engine, key, NULL);
     AUTO_JSON json_t *trials = json_array();
-    struct err err = { 0 };
+    struct err err = {};
     bool is_accepted = false;
     if (check_request(engine_sweep(engine, matrix.summary.sweep), steer, &err)
         != ERR_OK) {

@@ -37,7 +37,7 @@ static enum err_code read_points(const struct sweep *sweep,
         enum err_code code = point_from_json(space, json_array_get(list, i),
                                              points + i * space->len, err);
         if (code != ERR_OK) {
-            err_wrap(err, "point %zu", i + 1);
+            (void)err_wrap(err, "point %zu", i + 1);
             return code;
         }
     }
@@ -163,7 +163,7 @@ struct imported {
 static bool read_result(const json_t *item, struct rec_prior *prior)
 {
     const char *state = "finished";
-    struct err err = { 0 };
+    struct err err = {};
     prior->step = 0;
     enum err_code code = json_opt_str(item, "state", "", &state, &err);
     if (code == ERR_OK) {
@@ -237,7 +237,7 @@ static bool read_imported_point(const struct sweep *sweep,
                                 double *x,
                                 struct imported *imported)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (point_from_json(sweep->spec->space, json_object_get(item, "params"), x, &err)
         == ERR_OK) {
         return true;
@@ -455,7 +455,7 @@ void engine_start_sweep(struct engine *engine,
     struct imported imported = { .taken = 0 };
     engine_queue_guess(engine, sweep, effects);
     if (imports != NULL) {
-        struct err err = { 0 };
+        struct err err = {};
         IGNORE_ERR(add_imported_params(engine, sweep, imports, effects, &err),
                    "the client has added them to the same file");
         import_all(engine, sweep, imports, &imported, effects);
@@ -469,7 +469,7 @@ void engine_on_points(struct engine *engine,
 {
     const struct ev_steer *steer = &event->as.steer;
     AUTO_JSON json_t *list = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = json_parse(steer->points, steer->points_len, &list, &err);
     if (code == ERR_OK && !json_is_array(list)) {
         code = err_set(&err, ERR_INVALID, "points: expected an array");

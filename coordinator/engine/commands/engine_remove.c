@@ -54,7 +54,7 @@ enum err_code engine_remove_begin(struct engine *engine,
 
 void engine_remove_end(struct engine *engine, bool removed)
 {
-    VEC(void *) gone = { 0 };
+    VEC(void *) gone = {};
     void *item = NULL;
     for (size_t pos = 0; map_u64_next(&engine->sweeps, &pos, NULL, &item);) {
         struct sweep *sweep = item;

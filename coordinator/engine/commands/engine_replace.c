@@ -62,7 +62,7 @@ typedef VEC(struct rec_note) tag_list;
 /* The successor of a cell is the same cell. */
 static tag_list successor_tags(const struct sweep *old, const struct origin *origin)
 {
-    tag_list tags = { 0 };
+    tag_list tags = {};
     for (size_t i = 0; i < origin->tags_len; i++) {
         vec_push(&tags, origin->tags[i]);
     }

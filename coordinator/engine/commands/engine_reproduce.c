@@ -19,11 +19,12 @@ find(const struct sweep *sweep, uint32_t number, struct err *err)
     const char *name = sweep->spec->name;
     const struct trial *trial = sweep_trial(sweep, number);
     if (trial == NULL) {
-        err_set(err, ERR_NOTFOUND, "sweep '%s' has no trial %u", name, number);
+        (void)err_set(err, ERR_NOTFOUND, "sweep '%s' has no trial %u", name, number);
         return NULL;
     }
     if (trial->ran_as == 0) {
-        err_set(err, ERR_STATE, "trial %u of sweep '%s' has not run yet", number, name);
+        (void)err_set(err, ERR_STATE, "trial %u of sweep '%s' has not run yet", number,
+                      name);
         return NULL;
     }
     return trial;
@@ -65,7 +66,7 @@ void engine_on_reproduce(struct engine *engine,
                          struct effects *effects)
 {
     const struct ev_steer *steer = &event->as.steer;
-    struct err err = { 0 };
+    struct err err = {};
     const struct trial *trial = find(sweep, steer->trial, &err);
     if (trial == NULL) {
         engine_reply(effects, event->token, err.code, mem_strdup(err.msg));

@@ -195,8 +195,8 @@ void engine_on_retry(struct engine *engine,
     const struct steer_trials *retry = &steer->trials;
     unsigned named = retry->ranges_len > 0 ? RETRIABLE : 1u << TRIAL_FAILED;
     unsigned states = retry->states != 0 ? retry->states : named;
-    AUTO_VEC struct trial_list trials = { 0 };
-    struct err err = { 0 };
+    AUTO_VEC struct trial_list trials = {};
+    struct err err = {};
     enum err_code code = trials_select(sweep, retry, &trials, &err);
     if (code == ERR_OK) {
         code = check_retry(sweep, retry, states, &err);

@@ -127,11 +127,6 @@ void engine_describe_earlier(const struct engine *engine,
     add_field("id", earlier->run_id.hex, out);
     add_field("state", sweep_state_name(earlier->state), out);
     add_field("decision", file_decision_name(decision), out);
-    /* Older clients do not warn that results are not comparable. */
-    add_field("effect",
-              file_decision_effect(decision == FILE_ASK && !is_comparable ? FILE_NEW
-                                                                          : decision),
-              out);
     add_field("refusal", plan.refusal.msg, out);
     add_field("values", strbuf_cstr(&values), out);
     add_keys("differs", earlier, plan.spec, out);
@@ -258,18 +253,6 @@ static struct sweep_spec_input submitted_input(const struct engine *engine,
     };
 }
 
-/* `rules`: as in struct sweep_spec_input. */
-static enum err_code parse_submitted(const struct engine *engine,
-                                     const struct ev_submit *submit,
-                                     const uint32_t *rules,
-                                     struct sweep_spec **spec_out,
-                                     struct err *err)
-{
-    struct sweep_spec_input input = submitted_input(engine, submit);
-    input.rules = rules;
-    return sweep_spec_parse(&input, spec_out, err);
-}
-
 /* A cell is found by its values, and any other sweep by its name. */
 static struct sweep *
 find_same(const struct engine *engine, const struct ev_submit *submit, const char *name)
@@ -298,10 +281,10 @@ static bool submit_to_existing(struct engine *engine,
         || (!is_step && internal_sweep_matches(spec->name, same->spec->text))) {
         return false; /* an internal sweep does not reserve its name */
     }
-    /* Under other rules the same text could seem to differ from the stored file. */
     AUTO_SWEEP_SPEC struct sweep_spec *as_stored = NULL;
-    if (same->rules != spec->rules
-        && parse_submitted(engine, submit, &same->rules, &as_stored, NULL) == ERR_OK) {
+    if (!rules_are_current(same->rules)
+        && sweep_parse_file(same, submitted_input(engine, submit), &as_stored, NULL)
+               == ERR_OK) {
         spec = as_stored;
     }
     AUTO_SWEEP_SPEC struct sweep_spec *grown =
@@ -309,21 +292,6 @@ static bool submit_to_existing(struct engine *engine,
     spec = grown != NULL ? grown : spec;
     *earlier_out = same;
     return submit_to(engine, same, spec, event, more, effects);
-}
-
-/* A reproduced trial must get its values formatted as the original did, so it uses that
- * sweep's SWEEP_RULES version. Versions before 3 format values as 3 does. */
-static uint32_t rules_of_new(const struct engine *engine, const struct sweep_spec *spec)
-{
-    uint32_t key = 0;
-    for (size_t i = 0; i < spec->tags_len; i++) {
-        if (strcmp(spec->tags[i].key, TAG_REPRODUCES) == 0
-            && engine_find_run(engine, spec->tags[i].value, &key)) {
-            uint32_t rules = engine_sweep(engine, key)->rules;
-            return rules > 3 ? rules : 3;
-        }
-    }
-    return SWEEP_RULES;
 }
 
 static enum err_code submit_new(struct engine *engine,
@@ -334,13 +302,7 @@ static enum err_code submit_new(struct engine *engine,
                                 struct err *err)
 {
     const struct ev_submit *submit = &event->as.submit;
-    AUTO_SWEEP_SPEC struct sweep_spec *as_original = NULL;
     AUTO_JSON json_t *imports = NULL;
-    uint32_t rules = rules_of_new(engine, spec);
-    if (rules != spec->rules
-        && parse_submitted(engine, submit, &rules, &as_original, NULL) == ERR_OK) {
-        spec = as_original;
-    }
     enum err_code code = engine_read_imports(submit, spec, &imports, err);
     if (code == ERR_OK) {
         struct sweep *sweep = create_sweep(engine, submit, spec, effects);
@@ -378,10 +340,11 @@ void engine_on_submit(struct engine *engine,
                       struct effects *effects)
 {
     const struct ev_submit *submit = &event->as.submit;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf more = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-    enum err_code code = parse_submitted(engine, submit, NULL, &spec, &err);
+    const struct sweep_spec_input input = submitted_input(engine, submit);
+    enum err_code code = sweep_spec_parse(&input, &spec, &err);
     code = code == ERR_OK ? data_check_pinned(spec, &err) : code;
     if (code == ERR_OK && (submit->cell != NULL || submit->only_relabels)) {
         code = relabel_cell(engine, submit, spec->name, effects, &err);

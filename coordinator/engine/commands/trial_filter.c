@@ -99,7 +99,7 @@ static enum err_code filter_init(struct filter *filter,
                                  const char *where,
                                  struct err *err)
 {
-    size_t len = space->len + WORDS_MAX;
+    size_t len = space_len_all(space) + WORDS_MAX;
     *filter = (struct filter){ .own_len = space->len };
     if (where == NULL) {
         return ERR_OK;
@@ -123,8 +123,11 @@ static enum err_code filter_init(struct filter *filter,
         value->low = -DBL_MAX;
         value->high = DBL_MAX;
     }
+    filter->space.computed_len = space->computed_len;
+    memcpy(filter->space.params + filter->space.len, space->params + space->len,
+           space->computed_len * sizeof *space->params);
     size_t at = 0;
-    struct err problem = { 0 };
+    struct err problem = {};
     enum err_code code =
         expr_parse(str_from(where), &filter->space, &filter->expr, &at, &problem);
     return code == ERR_OK ? ERR_OK

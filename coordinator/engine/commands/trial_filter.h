@@ -17,7 +17,7 @@ struct trial_list {
 enum err_code trials_select(const struct sweep *sweep,
                             const struct steer_trials *wanted,
                             struct trial_list *out,
-                            struct err *err) MUST_USE;
+                            struct err *err);
 
 /* The response to a command that applied to these trials. */
 json_t *trials_response(const struct sweep *sweep,

@@ -11,12 +11,14 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/explain/explain_internal.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/selection.h"
+#include "coordinator/engine/trials/job_end.h"
 #include "coordinator/engine/trials/trials.h"
 
 #define NAME_CASE(suffix, name)                                                        \
@@ -54,6 +56,14 @@ static bool why_sampler(const struct asking *ask)
 
 /* A trial usually starts within this time of its assignment. */
 #define START_MS 20000
+/* Where nothing else can hold it up. Imports from a network file system are slow. */
+#define PREPARE_MS 180000
+
+/* A job's devices are its own. */
+static bool may_await_gpu(const struct attempt *attempt)
+{
+    return attempt->gpu_mask != 0 && attempt->agent->job == 0;
+}
 
 /* An attempt of the sweep that is slow to start, if none is running or just starting.
  */
@@ -70,7 +80,8 @@ static const struct attempt *find_slow_start(const struct asking *ask)
                 continue;
             }
             if (attempt->started
-                || mono_diff_ms(ask->engine->now, attempt->since) < START_MS) {
+                || mono_diff_ms(ask->engine->now, attempt->since)
+                       < (may_await_gpu(attempt) ? START_MS : PREPARE_MS)) {
                 return NULL;
             }
             found = attempt;
@@ -81,7 +92,7 @@ static const struct attempt *find_slow_start(const struct asking *ask)
 
 static const char *start_obstacle(const struct attempt *attempt)
 {
-    return attempt->gpu_mask != 0 ? ", or waits for a GPU that another command uses"
+    return may_await_gpu(attempt) ? ", or waits for a GPU that another command uses"
                                   : "";
 }
 
@@ -90,8 +101,8 @@ static bool why_not_started(const struct asking *ask)
     const struct attempt *attempt = find_slow_start(ask);
     if (attempt != NULL) {
         because(ask, EXPLAIN_PREPARING,
-                mem_printf("no trial is running: agent '%s' is preparing one%s",
-                           attempt->agent->id, start_obstacle(attempt)),
+                mem_printf("no trial is running: an agent is preparing one%s",
+                           start_obstacle(attempt)),
                 NULL);
     }
     return attempt != NULL;
@@ -106,6 +117,25 @@ static bool why_working(const struct asking *ask)
                 NULL);
     }
     return false;
+}
+
+static void add_gpu_sharing(const struct asking *ask)
+{
+    const struct run_options *run = &ask->sweep->spec->run;
+    const struct packing *packing = sweep_packing(ask->sweep, &run->resources);
+    if (ask->sweep->occupying == 0) {
+        return;
+    }
+    if (run->unshared_by != nullptr) {
+        because(ask, EXPLAIN_GPU_SHARING,
+                mem_printf("1 trial runs on each GPU; %s", run->unshared_by), nullptr);
+    }
+    for (size_t i = 0; packing != nullptr && i < MAX_OF(packing->levels.len, 1); i++) {
+        const struct rec_packing first = { .level = 1 };
+        const struct rec_packing *state =
+            i < packing->levels.len ? &packing->levels.ptr[i].state : &first;
+        because(ask, EXPLAIN_GPU_SHARING, packing_describe(packing, state), nullptr);
+    }
 }
 
 /* ---- of trials that were given out ---- */
@@ -360,6 +390,21 @@ static void tell_model(const struct asking *ask)
     }
 }
 
+/* Beside the reasons too. A trial that has failed has the hold in its cause. */
+static void tell_hold(const struct asking *ask)
+{
+    for (size_t i = ask->sweep->trials.len; i-- > 0;) {
+        const struct trial *trial = ask->sweep->trials.ptr[i];
+        const char *hold = job_end_hold(trial, nullptr);
+        if (hold != nullptr && (ask->trial == nullptr || ask->trial == trial)) {
+            because(ask, EXPLAIN_JOBS,
+                    mem_printf("trial %u was interrupted: %s", trial->number, hold),
+                    nullptr);
+            return;
+        }
+    }
+}
+
 /* ---- which to look for ---- */
 
 static const why_fn sweep_whys[] = {
@@ -397,6 +442,7 @@ static void find_reasons(const struct asking *ask)
 {
     if (ask->trial == NULL) {
         look_for(ask, sweep_whys, ARRAY_LEN(sweep_whys));
+        add_gpu_sharing(ask);
         return;
     }
     switch (ask->trial->state) {
@@ -448,7 +494,7 @@ static void list_agents(const struct asking *ask)
         };
         if (agent->quarantined) {
             int64_t left_ms = mono_until_ms(agent->node->probe_at, ask->engine->now);
-            row.probe_left_ms = left_ms > 0 ? left_ms : 0;
+            row.probe_left_ms = MAX_OF(left_ms, 0);
         }
         vec_push(&ask->out->agents, row);
     }
@@ -610,6 +656,7 @@ enum err_code engine_explain(const struct engine *engine,
         list_agents(&ask);
     }
     find_reasons(&ask);
+    tell_hold(&ask);
     tell_model(&ask);
     return ERR_OK;
 }

@@ -41,7 +41,6 @@
     X(KEPT, "kept")               /* room is kept for a trial that needs much */       \
     X(EXCLUDED, "excluded")       /* who could was excluded by a rule of on_log */     \
     X(UNPREPARED, "unprepared")   /* who could has not its project or environment */   \
-    X(OUTDATED, "outdated")       /* an agent is too old for the sweep */              \
     X(OTHER_USER, "other_user")   /* an agent runs only another user's sweeps */       \
     X(SECRETS, "secrets")         /* an agent lacks one of the sweep's secrets */      \
     X(OTHER_SWEEP, "other_sweep") /* the next free slot goes to another sweep */       \
@@ -51,6 +50,7 @@
     X(BACK_OFF, "back_off")       /* run.retry.backoff after a failure */              \
     X(UNDER_WAY, "under_way")     /* open trials cover what is left */                 \
     X(WORKING, "working")         /* attempts run */                                   \
+    X(GPU_SHARING, "gpu_sharing") /* the level of `gpus: auto` */                      \
     X(MODEL, "model")             /* what becomes of its best model, or became */      \
     /* of a trial that was given out */                                                \
     X(REPEATING, "repeating") /* only its repeats are left */                          \
@@ -150,7 +150,6 @@ const char *explain_code_name(enum explain_code code);
 
 /* Explains sweep `ref` (as in ev_steer.sweep), or trial number *trial of it.
  * ERR_NOTFOUND when there is none. explanation_fini in any case. */
-MUST_USE
 enum err_code engine_explain(const struct engine *engine,
                              const struct sweep_scope *scope,
                              const char *ref,

@@ -11,11 +11,13 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/in_place.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/spec/pool_spec.h"
 
@@ -157,7 +159,7 @@ bool why_no_agent(const struct asking *ask)
         return false;
     }
     size_t before = ask->out->reasons.len;
-    tell_drained(ask, &(struct resources){ 0 });
+    tell_drained(ask, &(struct resources){});
     if (ask->out->reasons.len > before) {
         return true;
     }
@@ -432,6 +434,14 @@ bool why_parallel(const struct asking *ask)
     if (sweep_below_parallel(ask->sweep)) {
         return false;
     }
+    if (sweep_awaits_turn(ask->sweep)) {
+        because(
+            ask, EXPLAIN_PARALLEL,
+            mem_strdup(
+                "trials run one at a time, because they write and read the same file"),
+            mem_printf("winnow edit %s --set keep_files=true", ask->name));
+        return true;
+    }
     because(ask, EXPLAIN_PARALLEL,
             mem_printf("%u attempt%s, the maximum that run.parallel allows",
                        ask->sweep->occupying,
@@ -463,7 +473,7 @@ bool why_user_slots(const struct asking *ask)
 /* The sweep that sched.c would give the next free slot. */
 static const struct sweep *next_in_turn(const struct engine *engine)
 {
-    struct chance best = { 0 };
+    struct chance best = {};
     for (size_t i = 0; i < engine->active.len; i++) {
         if (engine->active.ptr[i]->waits) {
             engine_consider(engine, engine->active.ptr[i], &best);
@@ -574,7 +584,7 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
     }
     int64_t left_ms = mono_until_ms(first->node->probe_at, ask->engine->now);
     char left[NUM_TEXT_SIZE];
-    times_format_span(left_ms > 0 ? left_ms : 0, left);
+    times_format_span(MAX_OF(left_ms, 0), left);
     strbuf_addf(&text,
                 " is %s: %s; it receives only trials that no other agent can "
                 "run, and %s%s",
@@ -586,17 +596,6 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
     because(ask, EXPLAIN_ASIDE, strbuf_take(&text),
             mem_printf("wait for an attempt to succeed there%s",
                        first->in_job ? "" : ", or restart that agent"));
-}
-
-static void tell_outdated(const struct asking *ask)
-{
-    const struct agent *agent = outdated_find(ask->engine, ask->sweep);
-    if (agent != NULL) {
-        because(ask, EXPLAIN_OUTDATED,
-                mem_printf("agent '%s' is too old for trials of %s", agent->id,
-                           outdated_needs(ask->sweep).sweeps),
-                mem_strdup("upgrade winnow on that machine and restart the agent"));
-    }
 }
 
 /* Only other users' agents are large enough: says what one of the rest lacks. */
@@ -633,7 +632,7 @@ static void tell_ineligible(const struct asking *ask, const struct resources *ne
     void *item = NULL;
     while (next_agent(ask, &pos, &item)) {
         const struct agent *agent = item;
-        if (!agent_could(agent, need) || outdated_cannot_run(agent, ask->sweep)) {
+        if (!agent_could(agent, need)) {
             continue;
         }
         if (!agent_serves_owner(agent, ask->sweep)) {
@@ -676,7 +675,7 @@ static void tell_kept(const struct asking *ask, const struct resources *need)
     if (sweep->is_short) {
         int64_t left_ms = mono_until_ms(sweep->short_until, ask->engine->now);
         char left[NUM_TEXT_SIZE];
-        times_format_span(left_ms > 0 ? left_ms : 0, left);
+        times_format_span(MAX_OF(left_ms, 0), left);
         because(ask, EXPLAIN_KEPT,
                 mem_printf("other sweeps leave too few resources for it; in %s an "
                            "agent starts to reserve them",
@@ -756,7 +755,6 @@ bool why_agents_full(const struct asking *ask)
         tell_full(ask, need, (struct taken){ agents, slots, used });
     }
     tell_aside(ask, need);
-    tell_outdated(ask);
     tell_ineligible(ask, need);
     tell_drained(ask, need);
     tell_kept(ask, need);
@@ -779,7 +777,7 @@ bool why_checkpoint(const struct asking *ask)
     const char *is = usable ? "busy" : drained ? "drained" : "not connected";
     int64_t left_ms = mono_until_ms(joined->waits_until, ask->engine->now);
     char left[NUM_TEXT_SIZE];
-    num_format_duration_ms(left_ms > 0 ? left_ms : 0, left);
+    num_format_duration_ms(MAX_OF(left_ms, 0), left);
     const char *then = trial_may_download(ask->trial)
                            ? "continues from the last save that was sent, if any,"
                            : "restarts from scratch";

@@ -63,7 +63,7 @@ bool why_over(const struct asking *ask)
     return true;
 }
 
-/* More trials were queued than a budget that was lowered then has left. */
+/* More trials wait than the budget has left. */
 bool why_budget(const struct asking *ask)
 {
     const struct sweep *sweep = ask->sweep;
@@ -75,12 +75,15 @@ bool why_budget(const struct asking *ask)
     if (trial == NULL || trial_is_in_budget(trial)) {
         return false;
     }
+    uint32_t ahead = trial_reruns_ahead(trial);
     uint32_t begun =
-        sweep->counts[TRIAL_RUNNING] + sweep_spent(sweep, &sweep->spec->budget);
+        sweep->counts[TRIAL_RUNNING] + sweep_spent(sweep, &sweep->spec->budget) + ahead;
     because(ask, EXPLAIN_BUDGET,
-            mem_printf("%u trial%s running or complete and budget.trials is %u; %s "
+            mem_printf("%u trial%s running%s or complete and budget.trials is %u; %s "
                        "starts only if enough running trials fail",
-                       begun, begun == 1 ? " is" : "s are", sweep->spec->budget.trials,
+                       begun, begun == 1 ? " is" : "s are",
+                       ahead > 0 ? ", about to run again" : "",
+                       sweep->spec->budget.trials,
                        ask->trial != NULL ? "it" : "a queued trial"),
             mem_printf("winnow edit %s --set budget.trials=%u", ask->name,
                        begun + sweep->counts[TRIAL_QUEUED]));
@@ -229,16 +232,20 @@ static size_t why_gpu_wait(const struct asking *ask, enum gpu_need need)
     const struct past *past = ask->trial != NULL ? ask->trial->past : NULL;
     size_t n = ask->trial == NULL ? sweep_awaiting(ask->sweep, need)
                                   : past != NULL && past->held && past->awaits == need;
-    if (n > 0) {
+    if (n > 0 && need == GPU_FREE) {
         because(ask, EXPLAIN_BACK_OFF,
-                need == GPU_FREE ? mem_printf(
+                mem_printf(
                     "%zu trial%s ran out of memory on a GPU that other processes use; "
                     "waiting up to %d minutes for a free GPU, unless you give up",
-                    n, plural(n), GPU_WAIT_MINUTES)
-                                 : mem_printf("%zu trial%s ran out of memory on a "
-                                              "shared GPU; waiting to run alone",
-                                              n, plural(n)),
-                need == GPU_FREE ? stop_gpu_waiters(ask) : NULL);
+                    n, plural(n), GPU_WAIT_MINUTES),
+                stop_gpu_waiters(ask));
+    } else if (n > 0) {
+        because(ask, EXPLAIN_BACK_OFF,
+                mem_printf("%zu trial%s %s", n, plural(n),
+                           need == GPU_WHOLE
+                               ? "failed on a shared GPU; waiting to run alone"
+                               : "ran out of GPU memory; waiting for the largest GPU"),
+                NULL);
     }
     return n;
 }
@@ -249,6 +256,7 @@ bool why_back_off(const struct asking *ask)
     const struct sweep *sweep = ask->sweep;
     size_t for_gpus = why_gpu_wait(ask, GPU_FREE);
     for_gpus += why_gpu_wait(ask, GPU_WHOLE);
+    for_gpus += why_gpu_wait(ask, GPU_LARGEST);
     if (trial != NULL && for_gpus > 0) {
         return true;
     }

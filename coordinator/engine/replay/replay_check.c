@@ -38,6 +38,8 @@ struct replay_check {
     uint32_t revision;             /* of the sweep's file, whose spec this is */
     uint64_t cursor;               /* stored with the trial before */
     size_t enqueued_used;          /* points of the file's list that were created */
+    bool is_comparable;            /* the decisions from here on are by today's rules */
+    uint64_t earlier_stops;        /* derived before that */
     struct replay_stop stop;
     struct replay_population population;
     struct replay_summary summary;
@@ -46,8 +48,10 @@ struct replay_check {
 static void on_stop_difference(void *ctx, const struct replay_difference *found)
 {
     struct replay_check *check = ctx;
-    check->summary.differences++;
-    check->config.fn(check->config.ctx, found);
+    if (check->is_comparable) {
+        check->summary.differences++;
+        check->config.fn(check->config.ctx, found);
+    }
 }
 
 struct replay_check *replay_check_create(const struct replay_check_config *config)
@@ -308,7 +312,7 @@ static bool begins(const struct replay_check *check, const struct record *record
  * follows one that does not fit says nothing more. False: it did not fit. */
 static bool apply(struct replay_check *check, const struct record *record)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (check->misfit || engine_replay(check->engine, record, &err) == ERR_OK) {
         return true;
     }
@@ -337,6 +341,9 @@ void replay_check_record(struct replay_check *check, const struct record *record
     bool first = begins(check, record);
     if (first) {
         check->sweep = record->key.sweep;
+        check->is_comparable = rules_are_current(record->as.sweep_created.rules);
+    } else if (record->kind == REC_SESSION && !check->is_comparable) {
+        check->is_comparable = rules_are_current(record->as.session.rules);
     }
     if (!concerns(check, record)) {
         return;
@@ -347,6 +354,9 @@ void replay_check_record(struct replay_check *check, const struct record *record
         replay_stop_record(&check->stop, check->engine, record);
         check_population(check, record);
     }
+    if (!check->is_comparable) {
+        check->earlier_stops = check->stop.derived;
+    }
     bool fits = apply(check, record);
     if (first && fits && !check->misfit) {
         check->spec = engine_spec(check->engine, check->sweep);
@@ -355,9 +365,9 @@ void replay_check_record(struct replay_check *check, const struct record *record
     if (record->kind == REC_SWEEP_EDITED) {
         take_edit(check, &record->as.sweep_edited, fits && !check->misfit);
     }
-    if (fits) {
+    if (fits && check->is_comparable) {
         check_decision(check, record);
-    } else if (record->kind == REC_TRIAL_CREATED) {
+    } else if (record->kind == REC_TRIAL_CREATED && record->key.trial < RUN_NUMBERS) {
         pass_trial(check, &record->as.trial_created);
     }
 }
@@ -365,7 +375,8 @@ void replay_check_record(struct replay_check *check, const struct record *record
 void replay_check_finish(struct replay_check *check, struct replay_summary *summary_out)
 {
     replay_stop_finish(&check->stop, check->engine);
-    check->summary.stops = check->stop.derived;
+    check->summary.stops =
+        check->is_comparable ? check->stop.derived - check->earlier_stops : 0;
     if (check->sweep == 0) {
         struct record none = { .kind = REC_SWEEP_CREATED };
         tell(check, &none,

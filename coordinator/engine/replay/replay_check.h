@@ -8,7 +8,8 @@
  * Each suggestion is made again by the sampler from what the records before it say,
  * each rung and stop by the rule of early stopping from those and the trial's points;
  * all must be the same bit for bit. Every record must fit a fresh engine that has taken
- * in the ones before it.
+ * in the ones before it. Decisions that an earlier release made by other rules are not
+ * compared.
  */
 #ifndef COORDINATOR_ENGINE_REPLAY_REPLAY_CHECK_H
 #define COORDINATOR_ENGINE_REPLAY_REPLAY_CHECK_H

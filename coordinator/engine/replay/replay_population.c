@@ -9,8 +9,9 @@ static char *check_arrival(const struct sweep *sweep, const struct record *recor
 {
     const struct trial *trial = sweep_trial(sweep, record->key.trial);
     const struct rec_population *stored = &record->as.population;
-    return trial != NULL && member_last_report(trial).step == stored->step
-                   && member_last_report(trial).value == stored->value
+    return trial != NULL
+                   && member_has_report(
+                       trial, (struct member_report){ stored->step, stored->value })
                ? NULL
                : mem_printf("another value at step %lld", (long long)stored->step);
 }

@@ -215,7 +215,7 @@ static void compare(struct replay_stop *stop,
 static struct replay_fed *fed_of(struct replay_stop *stop, struct attempt_key key)
 {
     while (stop->fed.len <= key.trial) {
-        vec_push(&stop->fed, ((struct replay_fed){ 0 }));
+        vec_push(&stop->fed, ((struct replay_fed){}));
     }
     struct replay_fed *fed = &stop->fed.ptr[key.trial];
     if (fed->attempt != key.attempt) {

@@ -24,6 +24,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/cells.h"
@@ -226,7 +227,7 @@ int64_t engine_next_due_ns(const struct engine *engine)
     int64_t due_ns = due != NULL ? due->key : INT64_MAX;
     if (ends != NULL) {
         int64_t at_ns = mono_add_ms(engine->now, ends->key - engine->wall.ms).ns;
-        due_ns = at_ns < due_ns ? at_ns : due_ns;
+        due_ns = MIN_OF(at_ns, due_ns);
     }
     return due_ns;
 }
@@ -304,6 +305,7 @@ static bool is_of_kind(const struct engine *engine,
            && needs->pace_s == fair_share_pace_s(&sweep->share->account)
            && needs->user == counted_user(engine, sweep)
            && needs->matrix == sweep->matrix
+           && needs->packing == sweep_packing(sweep, sweep_next_needs(sweep))
            && (sweep->matrix == NULL || needs->group == sweep->group)
            && same_needs(&needs->next, sweep_next_needs(sweep))
            && same_needs(&needs->all, &sweep->spec->run.resources);
@@ -327,6 +329,7 @@ needs_of(struct engine *engine, const struct sweep *sweep, uint32_t hint)
                                .runs = sweep->spec->command != NULL,
                                .user = counted_user(engine, sweep),
                                .matrix = sweep->matrix,
+                               .packing = sweep_packing(sweep, sweep_next_needs(sweep)),
                                .group = sweep->group,
                                .priority = sweep->spec->run.priority,
                                .pace_s = fair_share_pace_s(&sweep->share->account) };
@@ -350,7 +353,7 @@ static void note_times(struct engine *engine, struct sweep *sweep)
 /* The combined queue of all sweeps with the same needs and priority. */
 static struct fair_queue line_of(const struct engine *engine, const struct needs *like)
 {
-    struct fair_queue line = { 0 };
+    struct fair_queue line = {};
     for (size_t i = 0; i < engine->needs.len; i++) {
         const struct needs *needs = &engine->needs.ptr[i];
         if (same_needs(&needs->next, &like->next) && needs->priority == like->priority
@@ -368,7 +371,7 @@ static double level_of(struct engine *engine, const struct needs *needs)
 {
     struct fair_queue line = line_of(engine, needs);
     double level = fair_queue_level(&line);
-    engine->level = level > engine->level ? level : engine->level;
+    engine->level = MAX_OF(level, engine->level);
     return line.len > 0 ? level : engine->level;
 }
 
@@ -378,7 +381,7 @@ static void refresh_users(struct engine *engine)
 {
     for (size_t i = 0; engine->user_slots > 0 && i < engine->users.len; i++) {
         struct user *user = engine->users.ptr[i];
-        struct fair_queue line = { 0 };
+        struct fair_queue line = {};
         bool full = user_slots_left(engine, user) == 0;
         for (size_t k = 0; user->full && !full && k < engine->needs.len; k++) {
             if (engine->needs.ptr[k].user == user) {
@@ -394,7 +397,7 @@ static void refresh_users(struct engine *engine)
 /* Slots per unit of weight that the waiting sweeps of this priority hold. */
 static double share_among(const struct engine *engine, int32_t priority)
 {
-    struct fair_queue line = { 0 };
+    struct fair_queue line = {};
     for (size_t i = 0; i < engine->needs.len; i++) {
         const struct needs *needs = &engine->needs.ptr[i];
         if (needs->priority == priority) {
@@ -416,7 +419,7 @@ static void stand_in_line(struct engine *engine, struct sweep *sweep, bool waits
     share->needs = engine->snapshots.ptr[sweep->at].needs;
     if (share->is_in_line && !account->waits) {
         double level = level_of(engine, needs) - sweep->user->shift;
-        account->used = account->used > level ? account->used : level;
+        account->used = MAX_OF(account->used, level);
     }
     account->waits = share->is_in_line;
     if (share->is_in_line) {
@@ -613,7 +616,7 @@ static const struct sweep *first_of(struct engine *engine, struct needs *needs)
 
 struct sweep *engine_neediest(struct engine *engine)
 {
-    struct chance best = { 0 };
+    struct chance best = {};
     for (size_t i = 0; i < engine->needs.len; i++) {
         struct needs *needs = &engine->needs.ptr[i];
         const struct sweep *first = needs->room > 0 ? first_of(engine, needs) : NULL;

@@ -12,10 +12,12 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/job_end.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
 
@@ -111,7 +113,7 @@ void past_forgive(struct trial *trial, const struct agent *agent)
         bool fault = tally->cause == RETRY_FAILED || tally->cause == RETRY_OOM;
         if (tally->agent == agent && fault) {
             uint32_t used = trial->retries[tally->cause];
-            uint32_t times = tally->times < used ? tally->times : used;
+            uint32_t times = MIN_OF(tally->times, used);
             trial->retries[tally->cause] = (uint16_t)(used - times);
             vec_remove_at(&past->tallies, i - 1);
         }
@@ -201,9 +203,11 @@ void past_add_evidence(const struct attempt *attempt,
     past_print(attempt->trial, attempt->agent, counted, &all);
     const struct past *past = attempt->trial->past;
     bool is_interrupted = counted == RETRY_PREEMPTED || counted == RETRY_LOST;
-    if (is_interrupted && past != NULL && past->job_ends.ooms > 0) {
-        strbuf_addf(&all, "%s%s", all.len > 0 ? "; " : "",
-                    cause_text(CAUSE_JOB_MEMORY));
+    const char *job_end = past != NULL && past->job_ends.ooms > 0
+                              ? cause_text(CAUSE_JOB_MEMORY)
+                              : job_end_hold(attempt->trial, attempt->agent);
+    if (is_interrupted && job_end != nullptr) {
+        strbuf_addf(&all, "%s%s", all.len > 0 ? "; " : "", job_end);
     } else if (counted == RETRY_PREEMPTED && trial_has_checkpoint(attempt->trial)) {
         strbuf_addf(
             &all,
@@ -246,20 +250,20 @@ static bool backs_off(enum attempt_end end)
 /* Doubled for each time before this one. */
 static int64_t backoff_of(int64_t base_ms, uint32_t times)
 {
-    int64_t most_ms = base_ms > BACKOFF_MS_MAX ? base_ms : BACKOFF_MS_MAX;
+    int64_t most_ms = MAX_OF(base_ms, BACKOFF_MS_MAX);
     int64_t wait_ms = base_ms;
     for (uint32_t i = 1; i < times && wait_ms < most_ms; i++) {
         wait_ms *= 2;
     }
-    return wait_ms < most_ms ? wait_ms : most_ms;
+    return MIN_OF(wait_ms, most_ms);
 }
 
 /* A clock that jumped cannot make it wait longer than it was told to. */
 static struct mono hold_end(const struct engine *engine, const struct past *past)
 {
     int64_t left_ms = past->until_ms - engine->wall.ms;
-    left_ms = left_ms < past->backoff_ms ? left_ms : past->backoff_ms;
-    return mono_add_ms(engine->now, left_ms > 0 ? left_ms : 0);
+    left_ms = MIN_OF(left_ms, past->backoff_ms);
+    return mono_add_ms(engine->now, MAX_OF(left_ms, 0));
 }
 
 void past_hold(struct engine *engine, struct trial *trial, struct wall since)

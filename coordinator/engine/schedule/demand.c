@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/in_place.h"
 #include "core/spec/population.h"
 
 bool sweep_is_exhausted(const struct sweep *sweep)
@@ -39,12 +40,15 @@ uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep)
         return 0;
     }
     uint64_t most = sweep_is_exhausted(sweep) ? sweep_enqueued_left(sweep) : UINT64_MAX;
-    return min_u64(sweep_budget_left(sweep), most);
+    return MIN_OF(sweep_budget_left(sweep), most);
 }
 
 bool sweep_below_parallel(const struct sweep *sweep)
 {
-    uint32_t parallel = sweep->spec->run.parallel;
+    uint32_t parallel = sweep_parallel(sweep);
+    if (sweep_awaits_turn(sweep)) {
+        return false;
+    }
     return parallel == 0 || sweep->occupying + sweep->promised < parallel;
 }
 
@@ -61,11 +65,10 @@ bool user_is_above(const struct engine *engine, const struct user *user)
 
 uint64_t sweep_slots_left(const struct engine *engine, const struct sweep *sweep)
 {
-    uint32_t parallel = sweep->spec->run.parallel;
+    uint32_t parallel = sweep_parallel(sweep);
     uint64_t left = user_slots_left(engine, sweep->user);
-    return parallel == 0
-               ? left
-               : min_u64(left, parallel - min_u64(parallel, sweep->occupying));
+    return parallel == 0 ? left
+                         : MIN_OF(left, parallel - MIN_OF(parallel, sweep->occupying));
 }
 
 bool sweep_is_running(const struct sweep *sweep)

@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/json.h"
+#include "base/minmax.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/cells.h"
@@ -45,14 +46,15 @@ static uint64_t waiting_trials(const struct engine *engine, const struct sweep *
     }
     uint64_t wants = sweep_wants(engine, sweep);
     uint64_t untried = wants > 0 ? untried_points(sweep) : 0;
-    wants = wants < untried ? wants : untried;
+    wants = MIN_OF(wants, untried);
     uint64_t queued = sweep->only_requested ? sweep->retried_queued : sweep->queue.len;
     uint64_t promoted = sweep_goes_on(sweep) ? sweep_promotions(sweep)->now.len : 0;
     uint64_t waiting = queued + promoted + sweep_awaiting(sweep, GPU_WHOLE)
+                       + sweep_awaiting(sweep, GPU_LARGEST)
                        + (sweep_only_node(engine, sweep) != NULL ? 1 : 0);
     waiting = wants > UINT32_MAX ? UINT32_MAX : waiting + wants;
     uint64_t left = sweep_slots_left(engine, sweep);
-    waiting = waiting < left ? waiting : left;
+    waiting = MIN_OF(waiting, left);
     uint64_t room = engine_room(engine, sweep);
     return waiting > room ? waiting - room : 0;
 }
@@ -444,7 +446,7 @@ void engine_run_pools(struct engine *engine, struct effects *effects)
         || (engine->pools_looked && mono_before(engine->now, engine->pools_at))) {
         return;
     }
-    AUTO_VEC pool_needs needs = { 0 };
+    AUTO_VEC pool_needs needs = {};
     struct pool_act act;
     engine->pools_looked = true;
     engine->pools_at = mono_add_ms(engine->now, POOL_TICK_MS);
@@ -537,7 +539,7 @@ void engine_on_pool_response(struct engine *engine,
                              struct effects *effects)
 {
     const struct pool_answer *response = &event->as.pool_said;
-    pool_changes changes = { 0 };
+    pool_changes changes = {};
     struct pool *pool = pools_find(&engine->pools, response->pool);
     bool was_healthy = pool != NULL && pool->fails == 0;
     bool is_repeated = pool != NULL && pool->fails > 0 && pool->last_words != NULL
@@ -585,7 +587,7 @@ void engine_on_pool_response(struct engine *engine,
 static enum err_code
 no_such_pool(const struct engine *engine, const char *name, struct err *err)
 {
-    AUTO_VEC VEC(const char *) names = { 0 };
+    AUTO_VEC VEC(const char *) names = {};
     for (size_t i = 0; i < engine->pools.list.len; i++) {
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&names, engine->pools.list.ptr[i]->spec->name);
@@ -754,7 +756,7 @@ void engine_on_pool(struct engine *engine,
                     struct effects *effects)
 {
     const struct ev_pool *ev = &event->as.pool;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = ERR_OK;
     AUTO_JSON json_t *response = json_object();
     engine->pools_looked = false;

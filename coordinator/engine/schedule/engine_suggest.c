@@ -143,14 +143,13 @@ static void learn(struct knowledge *known,
 /* The state that samplers see. */
 static enum trial_state learned_state(const struct trial *trial)
 {
-    uint32_t rules = trial->sweep->rules;
-    if (rules >= 1 && trial_ranks(trial)) {
+    if (trial_ranks(trial)) {
         return TRIAL_FINISHED; /* to a sampler a pruned one did not get as far */
     }
     if (trial_awaits_runs(trial)) {
         return TRIAL_QUEUED; /* open again */
     }
-    if (rules >= 2 && trial->state == TRIAL_FAILED && !trial->at_fault) {
+    if (trial->state == TRIAL_FAILED && !trial->at_fault) {
         return TRIAL_CANCELLED; /* that it failed says nothing of its point */
     }
     return trial->state;
@@ -310,11 +309,11 @@ engine_known(struct engine *engine, uint32_t key, uint32_t revision)
     if (!known->history.frozen && spec->avoid_duplicates) {
         catch_up(sweep, known);
     }
-    return (struct suggest_known){ .spec = spec,
-                                   .history = &known->history,
-                                   .tried =
-                                       spec->avoid_duplicates ? &known->tried : NULL,
-                                   .failures_teach = sweep->rules >= 2 };
+    return (struct suggest_known){
+        .spec = spec,
+        .history = &known->history,
+        .tried = spec->avoid_duplicates ? &known->tried : NULL,
+    };
 }
 
 double *engine_open_points(const struct engine *engine,
@@ -349,7 +348,7 @@ static uint32_t running_ms(const struct engine *engine, const struct attempt *at
     } else if (attempt != NULL && attempt->start_ms > 0) {
         ms = engine->wall.ms - attempt->start_ms;
     }
-    return (uint32_t)min_i64(max_i64(ms, 0), UINT32_MAX);
+    return (uint32_t)MIN_OF(MAX_OF(ms, 0), UINT32_MAX);
 }
 
 /* After engine_open_points. */
@@ -413,8 +412,8 @@ static size_t print_params(const struct space *space,
                            struct strbuf *texts)
 {
     size_t len = 0;
-    for (size_t i = 0; i < space->len; i++) {
-        struct value value = space_value(space, i, x[i]);
+    for (size_t i = 0; i < space_len_all(space); i++) {
+        struct value value = space_value(space, i, space_at(space, i, x));
         if (value.kind == VALUE_NONE || space_is_on_request(space, i)) {
             continue;
         }
@@ -473,7 +472,8 @@ void engine_create_trial(struct engine *engine,
         made.again != NULL ? made.again->revision->spec->space : sweep->spec->space;
     uint32_t number = made.again != NULL ? run_number(made.again->number, made.run)
                                          : (uint32_t)sweep->trials.len;
-    AUTO_FREE struct rec_param *params = mem_alloc_array(space->len, sizeof *params);
+    AUTO_FREE struct rec_param *params =
+        mem_alloc_array(space_len_all(space), sizeof *params);
     AUTO_STRBUF struct strbuf texts = STRBUF_INIT(SIZE_MAX / 2);
     struct record record = {
         .kind = REC_TRIAL_CREATED,

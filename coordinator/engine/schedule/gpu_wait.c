@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* gpu_wait.c – reruns trials that ran out of GPU memory because of a neighbor.
+/* gpu_wait.c – reruns trials that failed on a shared, busy or small GPU.
+ *
+ * A trial that fails beside another runs again alone, whatever its error is: the error
+ * of a crowded GPU can be any, and can hit the innocent trial. One that runs out of
+ * memory alone tries the largest GPU. Only then are its parameters at fault.
  *
  * Such a trial is held outside its sweep's queue (backoff.c), so it blocks no other. It
  * starts out of turn on a GPU of its own. Until one is idle, the least used one takes
@@ -7,6 +11,7 @@
 #include "coordinator/engine/schedule/schedule.h"
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/trials/trials.h"
@@ -15,15 +20,81 @@
 #define GPU_WAITS_MAX 5u
 /* Waiting trials beyond one for each result; about what samplers draw at random. */
 #define BACKLOG_MAX 8u
-/* A busy GPU is worth another attempt with half as much memory again, plus this. */
+/* GPUs that differ by less are equally large. A busy one is worth another attempt with
+ * half as much memory again, plus this. */
 #define MORE_MIB 1024u
 /* Between checks of a wait that is past its time limit. */
 #define RECHECK_MS ((int64_t)60 * MS_PER_S)
 
-bool attempt_may_await_gpu(const struct attempt *attempt)
+/* The agent's devices that the trial could run on once they are idle. */
+static uint64_t gpus_for(const struct engine *engine,
+                         const struct agent *agent,
+                         const struct trial *trial)
 {
-    return attempt->gpu_mask != 0 && attempt->trial->gpu_waits < GPU_WAITS_MAX
-           && sweep_repeats_failures(attempt->trial->sweep);
+    const struct resources *need = &trial_file(trial)->spec->run.resources;
+    return agent_could(agent, need) && !agent_rests(engine, agent, trial->sweep)
+               ? agent_open_gpus(agent, need->gpus, trial_failed_gpus(trial, agent))
+               : 0;
+}
+
+/* A device with less free memory is smaller than the largest that the trial can get. */
+static uint32_t large_mib(const struct engine *engine, const struct trial *trial)
+{
+    uint32_t count = trial_file(trial)->spec->run.resources.gpus;
+    uint32_t most = MORE_MIB;
+    for (size_t i = 0; i < engine->leases.len; i++) {
+        const struct agent *agent =
+            container_of(engine->leases.nodes[i], struct agent, lease_node);
+        uint32_t mib = agent_free_mib(agent, gpus_for(engine, agent, trial), count);
+        most = MAX_OF(most, mib);
+    }
+    return most - MORE_MIB;
+}
+
+bool attempt_may_await_gpu(const struct attempt *attempt, const struct rec_ended *ended)
+{
+    return ended->gpu_was_shared
+           || (attempt->gpu_mask != 0 && attempt->trial->gpu_waits < GPU_WAITS_MAX
+               && sweep_repeats_failures(attempt->trial->sweep));
+}
+
+void attempt_judge_gpu(const struct engine *engine,
+                       const struct attempt *attempt,
+                       bool lacks_result,
+                       bool has_diverged,
+                       struct rec_ended *ended)
+{
+    ended->gpu_out_of_memory &= ended->end == END_FAILED || lacks_result;
+    bool has_failed =
+        ended->end == END_FAILED || ended->end == END_OOM || ended->end == END_TIMEOUT
+        || ended->gpu_out_of_memory
+        || (lacks_result && !has_diverged && attempt->stop != STOP_PRUNED);
+    if (!has_failed || ended->unprepared || attempt->lacked_space
+        || (ended->log_actions & LOG_EXCLUDE_AGENT) != 0) {
+        return;
+    }
+    if (attempt->has_shared_gpu) {
+        ended->gpu_was_shared = attempt->packing != nullptr
+                                || sweep_repeats_failures(attempt->trial->sweep);
+    } else if (ended->gpu_out_of_memory && !ended->gpu_was_busy
+               && attempt_may_await_gpu(attempt, ended)) {
+        uint64_t gpus = ended->gpu_mask != 0 ? ended->gpu_mask : attempt->gpu_mask;
+        uint32_t mib = agent_free_mib(attempt->agent, gpus, gpus_in(gpus));
+        ended->gpu_was_small = mib > 0 && mib < large_mib(engine, attempt->trial);
+    }
+    /* Rules of `on_log` apply to the attempt that has a GPU of its own. */
+    ended->log_actions = ended->gpu_was_shared ? 0 : ended->log_actions;
+}
+
+const char *gpu_excuse(const struct rec_ended *ended)
+{
+    if (ended->gpu_was_small) {
+        return "out of memory on a small GPU";
+    }
+    if (ended->gpu_out_of_memory) {
+        return "out of memory on a shared GPU";
+    }
+    return ended->gpu_was_shared ? "failed on a shared GPU" : "";
 }
 
 void trial_await_gpu(struct engine *engine,
@@ -32,7 +103,7 @@ void trial_await_gpu(struct engine *engine,
                      uint32_t free_mib,
                      struct wall since)
 {
-    trial->gpu_waits++;
+    trial->gpu_waits = (uint8_t)MIN_OF(trial->gpu_waits + 1u, GPU_WAITS_MAX);
     past_hold_for(engine, trial, need, since,
                   (int64_t)GPU_WAIT_MINUTES * 60 * MS_PER_S);
     trial->past->free_mib = free_mib;
@@ -58,17 +129,24 @@ bool sweep_has_gpu_backlog(const struct sweep *sweep)
     size_t limit =
         BACKLOG_MAX + sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED];
     return sweep->held.len >= limit && sweep->spec->run.resources.gpus > 0
-           && sweep->spec->sampler->learns && sweep_awaiting(sweep, GPU_FREE) >= limit;
+           && (sweep_awaiting(sweep, GPU_LARGEST) >= limit
+               || (sweep->spec->sampler->learns
+                   && sweep_awaiting(sweep, GPU_FREE) >= limit));
+}
+
+static uint64_t gpus_below(const struct agent *agent, uint64_t mib)
+{
+    uint64_t below = 0;
+    for (unsigned i = 0; i < GPUS_PER_AGENT_MAX; i++) {
+        below |= (uint64_t)(agent->gpu_load.free_mib[i] < mib) << i;
+    }
+    return below;
 }
 
 static uint64_t gpus_too_full(const struct agent *agent, const struct trial *trial)
 {
     uint64_t enough_mib = (uint64_t)trial->past->free_mib * 3 / 2 + MORE_MIB;
-    uint64_t full = 0;
-    for (unsigned i = 0; i < GPUS_PER_AGENT_MAX; i++) {
-        full |= (uint64_t)(agent->gpu_load.free_mib[i] < enough_mib) << i;
-    }
-    return full & agent->gpu_load.busy;
+    return gpus_below(agent, enough_mib) & agent->gpu_load.busy;
 }
 
 struct offer {
@@ -83,16 +161,12 @@ find_offer(const struct engine *engine, const struct trial *trial, enum gpu_need
 {
     const struct resources *resources = &trial_file(trial)->spec->run.resources;
     struct offer best = { .agent = NULL };
+    uint32_t least_mib = need == GPU_LARGEST ? large_mib(engine, trial) : 0;
     for (size_t i = 0; i < engine->leases.len; i++) {
         struct agent *agent =
             container_of(engine->leases.nodes[i], struct agent, lease_node);
-        if (!agent_could(agent, resources)
-            || agent_rests(engine, agent, trial->sweep)) {
-            continue;
-        }
-        uint64_t among =
-            agent_open_gpus(agent, resources->gpus, trial_failed_gpus(trial, agent));
-        among &= ~agent->gpus_reserved
+        uint64_t among = gpus_for(engine, agent, trial);
+        among &= ~agent->gpus_reserved & ~gpus_below(agent, least_mib)
                  & ~(need == GPU_FREE ? gpus_too_full(agent, trial) : 0);
         /* The GPUs that it has moved away from may be free because they are broken. */
         if (need == GPU_FREE && trial->moves > 0) {
@@ -183,6 +257,7 @@ void engine_place_gpu_waiters(struct engine *engine, struct effects *effects)
         struct sweep *sweep = engine_sweep(engine, engine->gpu_waiters.ptr[i]);
         if (sweep != NULL && sweep->held.len > 0) {
             engine->gpu_waiters.ptr[kept++] = sweep->key;
+            place_waiters(engine, sweep, GPU_LARGEST, effects);
             place_waiters(engine, sweep, GPU_FREE, effects);
             place_waiters(engine, sweep, GPU_WHOLE, effects);
         }

@@ -5,6 +5,7 @@
 #include "coordinator/engine/schedule/schedule.h"
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "coordinator/engine/agents/agents.h"
 #include "core/gpu_share.h"
 
@@ -17,6 +18,41 @@ static uint32_t parts_left(const struct agent *agent, unsigned device)
 {
     uint32_t used = agent->used_gpu_parts[device];
     return used < GPU_PARTS ? GPU_PARTS - used : 0;
+}
+
+static uint32_t crowd_on(const struct agent *agent, unsigned device)
+{
+    return agent->used_gpu_parts[device] / gpu_parts(GPU_SHARE_AUTO);
+}
+
+/* Further attempts that fit on one device. Packed ones share it only with their like,
+ * because others would distort what is measured. */
+static uint32_t device_room(const struct agent *agent,
+                            unsigned device,
+                            const struct resources *need,
+                            const struct packing *packing)
+{
+    bool is_used = has_device(agent->used_gpus, device);
+    if (is_used && agent->packings[device] != packing) {
+        return 0;
+    }
+    if (packing != nullptr) {
+        uint32_t level = packing_level(packing, agent, device);
+        return level - MIN_OF(level, crowd_on(agent, device));
+    }
+    return has_device(agent->gpu_load.exclusive, device)
+               ? !is_used
+               : parts_left(agent, device) / gpu_parts(need->gpu_share);
+}
+
+unsigned attempt_device(const struct attempt *attempt)
+{
+    return (unsigned)__builtin_ctzll(attempt->gpu_mask);
+}
+
+uint32_t attempt_crowd(const struct attempt *attempt)
+{
+    return crowd_on(attempt->agent, attempt_device(attempt));
 }
 
 /* Higher is better. */
@@ -112,6 +148,7 @@ bool agent_yields_to_free_gpus(const struct engine *engine,
 
 uint64_t agent_gpu_room(const struct agent *agent,
                         const struct resources *need,
+                        const struct packing *packing,
                         uint64_t among,
                         uint32_t kept)
 {
@@ -120,11 +157,13 @@ uint64_t agent_gpu_room(const struct agent *agent,
     if (idle < kept) {
         return 0;
     }
-    uint64_t room = gpu_trials_on(idle - kept, need->gpus, need->gpu_share);
-    for (unsigned i = 0; i < GPUS_PER_AGENT_MAX && need->gpu_share > 0; i++) {
-        room += has_device(among & agent->used_gpus, i)
-                    ? parts_left(agent, i) / need->gpu_share
-                    : 0;
+    if (need->gpu_share == 0) {
+        return (idle - kept) / need->gpus;
+    }
+    uint64_t room = 0;
+    among &= ~best_gpus(agent, among & ~agent->used_gpus, kept, by_free_memory);
+    for (; among != 0; among &= among - 1) {
+        room += device_room(agent, (unsigned)__builtin_ctzll(among), need, packing);
     }
     return room;
 }
@@ -144,6 +183,7 @@ static bool whole_gpu_is_wanted(const struct engine *engine, const struct agent 
 uint64_t agent_pick_gpus(const struct engine *engine,
                          const struct agent *agent,
                          const struct resources *need,
+                         const struct packing *packing,
                          uint64_t among)
 {
     if (need->gpus == 0) {
@@ -151,7 +191,7 @@ uint64_t agent_pick_gpus(const struct engine *engine,
     }
     among = among != 0 ? among : agent_open_gpus(agent, need->gpus, 0);
     for (unsigned i = 0; i < GPUS_PER_AGENT_MAX; i++) {
-        if (parts_left(agent, i) < gpu_parts(need->gpu_share)) {
+        if (device_room(agent, i, need, packing) == 0) {
             among &= ~((uint64_t)1 << i);
         }
     }
@@ -168,12 +208,12 @@ agent_least_used_gpus(const struct agent *agent, uint64_t among, uint32_t count)
     return best_gpus(agent, among, count, by_fewest_trials);
 }
 
-uint32_t attempt_free_mib(const struct attempt *attempt)
+uint32_t agent_free_mib(const struct agent *agent, uint64_t among, uint32_t count)
 {
-    uint32_t least = UINT32_MAX;
-    for (unsigned i = 0; i < GPUS_PER_AGENT_MAX; i++) {
-        uint32_t mib = attempt->agent->gpu_load.free_mib[i];
-        least = has_device(attempt->gpu_mask, i) && mib < least ? mib : least;
+    uint64_t gpus = best_gpus(agent, among, count, by_free_memory);
+    uint32_t least = gpus_in(gpus) == count && count > 0 ? UINT32_MAX : 0;
+    for (; gpus != 0; gpus &= gpus - 1) {
+        least = MIN_OF(least, agent->gpu_load.free_mib[__builtin_ctzll(gpus)]);
     }
     return least;
 }
@@ -183,6 +223,10 @@ void attempt_note_sharing(struct attempt *attempt)
     const struct agent *agent = attempt->agent;
     attempt->has_shared_gpu = (agent->used_gpus & attempt->gpu_mask) != 0;
     attempt->has_whole_gpu = attempt->trial->gpu_waits > 0 && !attempt->has_shared_gpu;
+    if (attempt->gpu_mask != 0 && !attempt->has_whole_gpu) {
+        attempt->packing = sweep_packing(attempt->trial->sweep,
+                                         &attempt->revision->spec->run.resources);
+    }
     if (attempt->has_shared_gpu) {
         LIST_FOREACH (link, &agent->attempts) {
             struct attempt *other = container_of(link, struct attempt, agent_node);
@@ -206,6 +250,7 @@ void agent_count_gpus(struct agent *agent, const struct attempt *attempt, bool t
         if ((rest & 1) != 0) {
             uint32_t *used = &agent->used_gpu_parts[i];
             uint64_t bit = (uint64_t)1 << i;
+            agent->packings[i] = takes ? attempt->packing : agent->packings[i];
             *used = takes ? *used + parts : *used - parts;
             agent->used_gpus =
                 *used > 0 ? agent->used_gpus | bit : agent->used_gpus & ~bit;

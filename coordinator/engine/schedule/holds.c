@@ -220,7 +220,7 @@ static void register_holder(struct engine *engine, struct holder_link link)
         at++;
     }
     if (at == engine->holders.len) {
-        vec_push(&engine->holders, (struct holder_link){ 0 });
+        vec_push(&engine->holders, (struct holder_link){});
     }
     bool has_changed = !is_same_hold(&engine->holders.ptr[at].hold, &link.hold);
     link.hold.sweeps = NULL;

@@ -28,7 +28,7 @@ int64_t attempt_ran_ms(const struct attempt *attempt, const struct rec_ended *en
     int64_t start_ms = ended->start_ms != 0 ? ended->start_ms : attempt->start_ms;
     return start_ms <= 0 || ended->end == END_LOST
                ? 0
-               : min_i64(max_i64(ended->end_ms, start_ms) - start_ms, DURATION_MS_MAX);
+               : MIN_OF(MAX_OF(ended->end_ms, start_ms) - start_ms, DURATION_MS_MAX);
 }
 
 /* An attempt that was cut short shows only that a trial can take at least so long. */
@@ -44,7 +44,7 @@ static void note_duration(const struct attempt *attempt, const struct rec_ended 
     durations->next = (durations->next + 1) % DURATIONS_KEPT;
     durations->longest_ms = 0;
     for (size_t i = 0; i < DURATIONS_KEPT; i++) {
-        durations->longest_ms = max_i64(durations->longest_ms, durations->ms[i]);
+        durations->longest_ms = MAX_OF(durations->longest_ms, durations->ms[i]);
     }
 }
 
@@ -66,8 +66,8 @@ bool agent_has_time(const struct engine *engine,
     if (agent->job_ms == 0 || expected_ms(sweep) == 0) {
         return true;
     }
-    int64_t fresh_ms = max_i64(agent->job_ms / FRESH_PARTS, FRESH_MS_MIN);
-    int64_t each_ms = min_i64(expected_ms(sweep), agent->job_ms - fresh_ms);
+    int64_t fresh_ms = MAX_OF(agent->job_ms / FRESH_PARTS, FRESH_MS_MIN);
+    int64_t each_ms = MIN_OF(expected_ms(sweep), agent->job_ms - fresh_ms);
     return each_ms * trials <= mono_until_ms(agent->deadline, engine->now);
 }
 

@@ -12,7 +12,7 @@
  * attempt needs, so the index keeps one ranking of these agents for each kind of needs,
  * built on first use and updated when an agent changes. The few special agents, whose
  * capacity also depends on the sweep or the time, are in a list and are evaluated on
- * every query. Only reserved sweeps and those with secrets visit all. */
+ * every query. Only reserved sweeps, those with secrets and packed ones visit all. */
 #include "coordinator/engine/schedule/schedule.h"
 
 #include <math.h>
@@ -91,12 +91,12 @@ static uint64_t slots_of(uint64_t slots, uint64_t used, uint64_t all)
 uint32_t agent_slots_for(const struct agent *agent, const struct resources *need)
 {
     if (need->nodes > 1) { /* after a restart nothing is known of it until it speaks */
-        return agent->slots > 1 ? agent->slots : 1;
+        return MAX_OF(agent->slots, 1);
     }
     uint64_t by_cpus = slots_of(agent->slots, need->cpus, agent->cpus);
     uint64_t by_memory =
         slots_of(agent->slots, need->memory_bytes, agent->memory_bytes);
-    uint64_t slots = by_cpus > by_memory ? by_cpus : by_memory;
+    uint64_t slots = MAX_OF(by_cpus, by_memory);
     return slots > 1 ? (uint32_t)slots : 1;
 }
 
@@ -109,13 +109,14 @@ static uint64_t left_of(uint64_t all, uint64_t used, uint64_t kept)
  * kept for another sweep's attempt (`keeps`; NULL: none). */
 static uint64_t room_beside(const struct agent *agent,
                             const struct resources *need,
+                            const struct packing *packing,
                             const struct resources *keeps)
 {
     if (agent_is_leaving(agent) || agent->used_whole > 0) {
         return 0;
     }
     bool shares = keeps != NULL;
-    struct resources kept = shares ? *keeps : (struct resources){ 0 };
+    struct resources kept = shares ? *keeps : (struct resources){};
     uint64_t room = left_of(agent->slots, agent->used_slots, shares ? 1 : 0);
     if (need->nodes > 1 || (shares && kept.nodes > 1)) { /* all of it, or nothing */
         bool whole = !shares && agent->used_slots == 0 && agent->prefetched == 0;
@@ -123,20 +124,20 @@ static uint64_t room_beside(const struct agent *agent,
     }
     /* A quarantined agent is chosen last: for a probe, or when no other can run the
      * trial. */
-    room = agent->quarantined ? min_u64(room, 1) : room;
+    room = agent->quarantined ? MIN_OF(room, 1) : room;
     if (need->cpus > 0) {
         uint64_t left = left_of(agent->cpus, agent->used_cpus, kept.cpus);
-        room = min_u64(room, left / need->cpus);
+        room = MIN_OF(room, left / need->cpus);
     }
     if (need->memory_bytes > 0) {
         uint64_t left =
             left_of(agent->memory_bytes, agent->used_memory, kept.memory_bytes);
-        room = min_u64(room, left / need->memory_bytes);
+        room = MIN_OF(room, left / need->memory_bytes);
     }
     if (need->gpus > 0) {
-        room = min_u64(room, agent_gpu_room(agent, need,
-                                            agent_open_gpus(agent, need->gpus, 0),
-                                            kept.gpus));
+        room = MIN_OF(room,
+                      agent_gpu_room(agent, need, packing,
+                                     agent_open_gpus(agent, need->gpus, 0), kept.gpus));
     }
     return room;
 }
@@ -147,7 +148,14 @@ uint64_t agent_room_for(const struct agent *agent,
 {
     bool shares = agent->keeps_for != NULL && agent->keeps_for != sweep
                   && agent->keeps_for->spec->run.priority >= sweep->spec->run.priority;
-    return room_beside(agent, need, shares ? sweep_next_needs(agent->keeps_for) : NULL);
+    const struct resources *keeps = shares ? sweep_next_needs(agent->keeps_for) : NULL;
+    const struct packing *packing = sweep_packing(sweep, need);
+    if (shares && packing != nullptr
+        && packing == sweep_packing(agent->keeps_for, keeps)
+        && same_needs(need, keeps)) {
+        keeps = NULL; /* cells of one matrix share their GPUs */
+    }
+    return room_beside(agent, need, packing, keeps);
 }
 
 uint64_t agent_room(const struct engine *engine,
@@ -240,9 +248,8 @@ static bool agent_is_special(const struct agent *agent)
 {
     return agent->only_sweep == 0
            && (agent_is_avoided(agent) || agent->keeps_for != NULL
-               || agent->unprepared > 0 || agent->rules < SWEEP_RULES
-               || agent->owner != NULL || agent->group != 0 || agent->is_late
-               || agent->gpu_load.busy != 0);
+               || agent->unprepared > 0 || agent->owner != NULL || agent->group != 0
+               || agent->is_late || agent->gpu_load.busy != 0);
 }
 
 /* Smaller is better. Room is at most an agent's slots, so it fits in 32 bits. */
@@ -259,7 +266,7 @@ static void rank_agent(struct ranked_agents *ranked, struct agent *agent)
     bool belongs = agent->only_sweep == query->sweep && !agent_is_special(agent);
     if (belongs && query->by != RANK_LOAD) {
         room = query->by == RANK_WANTED ? agent->wanted
-                                        : room_beside(agent, &query->need, NULL);
+                                        : room_beside(agent, &query->need, NULL, NULL);
     }
     if (room > 0) {
         priority_set_put(&ranked->ranking, id, agent, room_key(agent, room), room);
@@ -446,18 +453,6 @@ bool engine_has_on_demand(const struct engine *engine, const struct sweep *sweep
     return map_u64_has(&engine->index->on_demand, sweep->key);
 }
 
-const struct agent *engine_agent_before(const struct engine *engine, uint32_t rules)
-{
-    LIST_FOREACH (node, &engine->index->special) {
-        const struct agent *agent =
-            container_of(node, struct agent, entry.special_node);
-        if (agent->rules < rules) {
-            return agent;
-        }
-    }
-    return NULL;
-}
-
 bool engine_has_own_agent(const struct engine *engine, const struct user *user)
 {
     LIST_FOREACH (node, &engine->index->special) {
@@ -483,6 +478,14 @@ static void choice_offer(struct choice *choice, struct agent *agent, int64_t key
     }
 }
 
+uint64_t
+agent_emptiness(const struct agent *agent, const struct sweep *sweep, uint64_t room)
+{
+    bool has_idle_gpu = sweep_next_needs(sweep)->gpu_share == GPU_SHARE_AUTO
+                        && (agent_open_gpus(agent, 1, 0) & ~agent->used_gpus) != 0;
+    return room + (has_idle_gpu ? SLOTS_PER_AGENT_MAX : 0);
+}
+
 /* Room for one sweep at the agents seen so far. */
 struct survey {
     const struct engine *engine;
@@ -495,7 +498,8 @@ static uint64_t survey_agent(struct survey *survey, struct agent *agent)
 {
     uint64_t room = agent_room(survey->engine, agent, survey->sweep);
     if (room > 0) {
-        choice_offer(&survey->emptiest, agent, room_key(agent, room));
+        choice_offer(&survey->emptiest, agent,
+                     room_key(agent, agent_emptiness(agent, survey->sweep, room)));
     }
     return room;
 }
@@ -512,7 +516,8 @@ static void survey_ranking(struct survey *survey, struct rank_query query)
 static struct survey survey_all(const struct engine *engine, const struct sweep *sweep)
 {
     struct survey survey = { .engine = engine, .sweep = sweep };
-    if (sweep->spec->secrets_len > 0 || sweep->group != 0) {
+    if (sweep->spec->secrets_len > 0 || sweep->group != 0
+        || sweep_next_needs(sweep)->gpu_share == GPU_SHARE_AUTO) {
         size_t pos = 0;
         void *agent = NULL;
         while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
@@ -548,8 +553,12 @@ struct agent *engine_emptiest(const struct engine *engine, const struct sweep *s
 
 /* ---- keeping room ---- */
 
+/* A packed trial that ends leaves its GPU to nobody but its like. */
 static bool needs_less_gpu(const struct resources *a, const struct resources *b)
 {
+    if (a->gpu_share == GPU_SHARE_AUTO) {
+        return b->gpus > 0;
+    }
     return gpu_amount(a->gpus, a->gpu_share) < gpu_amount(b->gpus, b->gpu_share);
 }
 
@@ -652,13 +661,13 @@ static struct resources least_needs(const struct engine *engine)
     for (size_t i = 0; i < engine->needs.len; i++) {
         const struct resources *next = &engine->needs.ptr[i].next;
         if (engine->needs.ptr[i].busy > 0) {
-            least.cpus = next->cpus < least.cpus ? next->cpus : least.cpus;
+            least.cpus = MIN_OF(next->cpus, least.cpus);
             if (needs_less_gpu(next, &least)) {
                 least.gpus = next->gpus;
                 least.gpu_share = next->gpu_share;
             }
-            least.memory_bytes = min_u64(next->memory_bytes, least.memory_bytes);
-            least.nodes = next->nodes < least.nodes ? next->nodes : least.nodes;
+            least.memory_bytes = MIN_OF(next->memory_bytes, least.memory_bytes);
+            least.nodes = MIN_OF(next->nodes, least.nodes);
         }
     }
     return least;

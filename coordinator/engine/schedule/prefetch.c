@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/in_place.h"
 #include "coordinator/engine/trials/trials.h"
 
 /* Not where the next trial depends on results, and not before one has finished: a sweep
@@ -27,11 +28,13 @@ static bool may_prefetch(const struct engine *engine, const struct sweep *sweep)
            && !sweep_promotes(sweep) && sweep->spec->run.resources.gpus == 0
            && sweep->spec->run.resources.nodes == 1
            && (parallel == 0 || sweep->occupying <= parallel)
+           && sweep_overlap(sweep) == OVERLAP_ALLOWED
            && !user_is_above(engine, sweep->user);
 }
 
 /* Attempts of the sweep that run at the agent, less those that wait there already. One
- * that waits takes over the room of whichever ends first, so all must need the same. */
+ * that waits takes over the room of whichever ends first, so all must need the same.
+ * None beside another sweep: it would be recalled for the slot which that one frees. */
 static uint32_t prefetch_room(const struct agent *agent, const struct sweep *sweep)
 {
     uint32_t running = 0;
@@ -39,8 +42,9 @@ static uint32_t prefetch_room(const struct agent *agent, const struct sweep *swe
     const struct resources *need = sweep_next_needs(sweep);
     LIST_FOREACH (node, &agent->attempts) {
         const struct attempt *attempt = container_of(node, struct attempt, agent_node);
-        if (attempt->trial->sweep == sweep && !attempt->suspect) {
-            if (!same_needs(&attempt->revision->spec->run.resources, need)) {
+        if (!attempt->suspect) {
+            if (attempt->trial->sweep != sweep
+                || !same_needs(&attempt->revision->spec->run.resources, need)) {
                 return 0;
             }
             waiting += attempt->prefetch ? 1u : 0u;
@@ -118,7 +122,7 @@ static bool prefetch_at(struct engine *engine,
 static void
 fill_prefetch(struct engine *engine, struct sweep *sweep, struct effects *effects)
 {
-    AUTO_VEC VEC(struct agent *) unfilled = { 0 };
+    AUTO_VEC VEC(struct agent *) unfilled = {};
     struct agent *agent = NULL;
     bool local =
         sweep->spec->run.checkpoint == CHECKPOINT_LOCAL
@@ -162,7 +166,7 @@ static uint64_t idle_slots(struct engine *engine, const struct sweep *sweep)
     }
     const struct agent *agent = engine_emptiest_in_time(engine, sweep);
     return agent != NULL && !agent_is_avoided(agent)
-               ? min_u64(engine_room(engine, sweep), sweep_slots_left(engine, sweep))
+               ? MIN_OF(engine_room(engine, sweep), sweep_slots_left(engine, sweep))
                : 0;
 }
 
@@ -181,7 +185,7 @@ static void recall_for_idle(struct engine *engine,
                             struct effects *effects)
 {
     uint64_t idle = idle_slots(engine, sweep);
-    AUTO_VEC VEC(struct attempt *) waiting = { 0 };
+    AUTO_VEC VEC(struct attempt *) waiting = {};
     size_t pos = 0;
     void *item = NULL;
     while (idle > 0 && map_u64_next(&engine->peers, &pos, NULL, &item)) {

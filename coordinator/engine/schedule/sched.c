@@ -24,10 +24,13 @@
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/seeds.h"
+#include "coordinator/engine/curves/continuation.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/in_place.h"
 #include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/spec/guess.h"
+#include "core/spec/spec_continue.h"
 
 /* Most trials asked of a sampler at once, so that one request stays short. */
 #define SUGGEST_MAX 256u
@@ -81,7 +84,6 @@ static void send_sweep(struct agent *agent,
                       .kept_bytes = keeps_work_files(revision) ? INT64_MAX : 0,
                       .checkpoint_bytes =
                           keeps_checkpoints(revision->spec) ? INT64_MAX : 0,
-                      .hashes_files = true,
                       .created_ms = sweep->created_ms }
     };
     engine_send(effects, agent->peer, message);
@@ -118,6 +120,10 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
                        .x = attempt->x,
                        .x_len = revision->spec->space->len,
                        .gpu_mask = attempt->gpu_mask,
+                       .gpu_level = attempt->packing != nullptr ? packing_level(
+                                        attempt->packing, attempt->agent,
+                                        attempt_device(attempt))
+                                                                : 0,
                        .prefetch = attempt->prefetch,
                        .fresh = fresh,
                        .may_download = trial_may_download(trial),
@@ -181,7 +187,6 @@ static void assign(struct engine *engine,
     if (fresh && !trial_may_download(trial) && trial->member == NULL) {
         strbuf_addf(&why, "%s%s", why.len > 0 ? "; " : "", trial_fresh_cause(trial));
     }
-    outdated_check(engine, agent, trial, &why, effects);
     struct record record = {
         .kind = REC_ASSIGNED,
         .key = { .sweep = trial->sweep->key,
@@ -191,17 +196,20 @@ static void assign(struct engine *engine,
         .cause = why.len > 0 ? strbuf_cstr(&why) : NULL,
         .as.assigned = { .agent = agent->key,
                          .boot = agent->boot,
-                         .gpu_mask =
-                             on_demand ? 0 : agent_pick_gpus(engine, agent, need, gpus),
+                         .gpu_mask = on_demand
+                                         ? 0
+                                         : agent_pick_gpus(
+                                             engine, agent, need,
+                                             sweep_packing(trial->sweep, need), gpus),
                          .prefetch = prefetch,
                          .revision = revision->number,
-                         .checkpoint =
-                             revision->spec->run.checkpoint != CHECKPOINT_NONE,
+                         .checkpoint = spec_resumes(revision->spec),
                          .fresh = fresh,
                          .promotion = promotion },
     };
     engine_emit(engine, effects, &record);
     ASSERT(trial->live != NULL);
+    pace_begin(trial->live);
     engine_tag_moved_seed(engine, trial, effects);
     engine_send_assign(trial->live, effects);
     engine_warn_busy_gpu(trial->live, effects);
@@ -231,8 +239,8 @@ bool trial_is_in_budget(const struct trial *trial)
 {
     const struct sweep *sweep = trial->sweep;
     uint32_t budget = sweep->spec->budget.trials;
-    uint32_t begun =
-        sweep_spent(sweep, &sweep->spec->budget) + sweep->counts[TRIAL_RUNNING];
+    uint32_t begun = sweep_spent(sweep, &sweep->spec->budget)
+                     + sweep->counts[TRIAL_RUNNING] + trial_reruns_ahead(trial);
     begun -=
         sweep->spec->budget.count_failed && trial->state == TRIAL_FAILED; /* itself */
     return budget == 0 || begun < budget || trial->retried || trial->of != NULL;
@@ -372,7 +380,8 @@ bool engine_may_assign(const struct engine *engine,
     const struct resources *need = &trial_file(trial)->spec->run.resources;
     return may_dispatch(engine) && agent_is_usable(agent)
            && agent_room_for(agent, sweep, need) > 0
-           && (need->gpus == 0 || agent_gpu_room(agent, need, gpus, 0) > 0)
+           && (need->gpus == 0
+               || agent_gpu_room(agent, need, sweep_packing(sweep, need), gpus, 0) > 0)
            && agent_has_time(engine, agent, sweep, 1) && sweep_below_parallel(sweep)
            && user_may_begin(engine, sweep, agent);
 }
@@ -405,12 +414,14 @@ static bool promise(struct engine *engine,
         create_listed(engine, sweep, 1, effects);
         return true;
     }
+    struct packing *packing = sweep_packing(sweep, need);
     struct promise made = { .sweep = sweep->key,
                             .room = { .agent = agent,
                                       .revision = file,
                                       .size = agent_slots_for(agent, need),
-                                      .gpu_mask =
-                                          agent_pick_gpus(engine, agent, need, 0) } };
+                                      .gpu_mask = agent_pick_gpus(engine, agent, need,
+                                                                  packing, 0),
+                                      .packing = packing } };
     agent_take_room(agent, &made.room);
     sweep->promised++;
     sweep->load += made.room.size;
@@ -425,8 +436,7 @@ static void ask_for_promised(struct engine *engine, struct effects *effects)
         struct sweep *sweep = engine_sweep(engine, engine->promises.ptr[i].sweep);
         if (!sweep->suggesting && sweep_may_run(engine, sweep)) {
             engine_ask_sampler(engine, sweep,
-                               (uint32_t)min_u64(sweep->promised, SUGGEST_MAX),
-                               effects);
+                               (uint32_t)MIN_OF(sweep->promised, SUGGEST_MAX), effects);
         }
     }
 }
@@ -452,7 +462,9 @@ static void fill_slots(struct engine *engine, struct effects *effects)
     }
     while ((sweep = engine_neediest(engine)) != NULL) {
         struct agent *agent = engine_emptiest_in_time(engine, sweep);
-        bool may = agent != NULL && user_may_begin(engine, sweep, agent);
+        /* Another cell of its matrix may have begun since its snapshot. */
+        bool may = agent != NULL && user_may_begin(engine, sweep, agent)
+                   && !sweep_awaits_turn(sweep);
         struct trial *trial = may ? queue_first(engine, sweep, agent, &agent) : NULL;
         if (trial != NULL) {
             assign(engine, trial, agent, 0, false, effects);
@@ -512,15 +524,14 @@ place_servers(struct engine *engine, held_slots *held, struct effects *effects)
  * that each sweep with work has its share: what others take first would grow old. */
 static uint64_t queue_target(const struct engine *engine, const struct sweep *sweep)
 {
-    uint64_t room =
-        min_u64(engine_room(engine, sweep), sweep_slots_left(engine, sweep));
+    uint64_t room = MIN_OF(engine_room(engine, sweep), sweep_slots_left(engine, sweep));
     uint64_t slots = engine_slots(engine);
     if (sweep->spec->run.parallel > 0) {
-        slots = min_u64(slots, sweep->spec->run.parallel);
+        slots = MIN_OF(slots, sweep->spec->run.parallel);
     }
     bool learns = sweep->spec->sampler->learns;
     uint64_t target = learns || slots < room ? room : slots;
-    uint64_t shares = engine->works > 1 ? engine->works : 1;
+    uint64_t shares = MAX_OF(engine->works, 1);
     return target / shares + (target % shares > 0);
 }
 
@@ -530,8 +541,8 @@ static uint64_t queue_lacks(const struct engine *engine, const struct sweep *swe
     uint64_t target = queue_target(engine, sweep);
     uint64_t queued = sweep->queue.len - sweep->waiting;
     bool low = sweep->spec->sampler->learns ? queued < target : queued * 2 < target;
-    return low ? min_u64(min_u64(target - queued, sweep_wants(engine, sweep)),
-                         SUGGEST_MAX)
+    return low ? MIN_OF(MIN_OF(target - queued, sweep_wants(engine, sweep)),
+                        SUGGEST_MAX)
                : 0;
 }
 
@@ -546,7 +557,6 @@ create_enqueued(struct engine *engine, struct sweep *sweep, struct effects *effe
 static void
 ask_sampler(struct engine *engine, struct sweep *sweep, struct effects *effects)
 {
-    outdated_warn_unused(engine, sweep, effects);
     if (sweep->suggesting || sweep_is_exhausted(sweep)
         || sweep_enqueued_left(sweep) > 0) {
         return;
@@ -568,7 +578,7 @@ typedef void (*sweep_fn)(struct engine *engine,
 static void
 each_wanting(struct engine *engine, bool asking, sweep_fn fn, struct effects *effects)
 {
-    AUTO_VEC sweep_keys found = { 0 };
+    AUTO_VEC sweep_keys found = {};
     uint32_t last = 0; /* some are found twice */
     (void)engine_count_capacity(engine);
     engine_find_wanting(engine, asking, &found);
@@ -590,7 +600,7 @@ void engine_dispatch(struct engine *engine, struct effects *effects)
     }
     engine_refresh_dirty(engine);
     each_wanting(engine, engine->works < 2, create_enqueued, effects);
-    held_slots held = { 0 };
+    held_slots held = {};
     place_servers(engine, &held, effects);
     engine_place_gpu_waiters(engine, effects);
     fill_slots(engine, effects);

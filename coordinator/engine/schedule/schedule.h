@@ -152,9 +152,11 @@ uint64_t agent_open_gpus(const struct agent *agent, uint32_t count, uint64_t avo
 bool agent_yields_to_free_gpus(const struct engine *engine,
                                const struct agent *agent,
                                const struct sweep *sweep);
-/* Attempts that fit on these devices if `kept` stay idle. Until so many are, none. */
+/* Attempts that fit on these devices if `kept` stay idle. Until so many are, none.
+ * `packing` is what sweep_packing returns for them. */
 uint64_t agent_gpu_room(const struct agent *agent,
                         const struct resources *need,
+                        const struct packing *packing,
                         uint64_t among,
                         uint32_t kept);
 /* Devices for an attempt that fits `among` these; 0: the open ones. Fractions spread
@@ -162,21 +164,36 @@ uint64_t agent_gpu_room(const struct agent *agent,
 uint64_t agent_pick_gpus(const struct engine *engine,
                          const struct agent *agent,
                          const struct resources *need,
+                         const struct packing *packing,
                          uint64_t among);
 uint64_t
 agent_least_used_gpus(const struct agent *agent, uint64_t among, uint32_t count);
-/* The memory that other people leave on the fullest of its GPUs. */
-uint32_t attempt_free_mib(const struct attempt *attempt);
+/* The memory that other people leave on each of the `count` roomiest of these devices;
+ * 0: not known, or there are fewer. */
+uint32_t agent_free_mib(const struct agent *agent, uint64_t among, uint32_t count);
 /* For apply.c, before the new attempt is counted. */
 void attempt_note_sharing(struct attempt *attempt);
+/* Of a packed attempt: its device, and the attempts on that, itself included. */
+unsigned attempt_device(const struct attempt *attempt);
+uint32_t attempt_crowd(const struct attempt *attempt);
 uint32_t attempt_gpu_parts(const struct attempt *attempt);
 void agent_count_gpus(struct agent *agent, const struct attempt *attempt, bool takes);
 /* Warns, once for each sweep, if the attempt got a busy GPU. */
 void engine_warn_busy_gpu(const struct attempt *attempt, struct effects *effects);
 
-/* ---- gpu_wait.c: reruns trials that ran out of GPU memory because of a neighbor. */
+/* ---- gpu_wait.c: reruns trials that failed on a shared, busy or small GPU. */
 
-bool attempt_may_await_gpu(const struct attempt *attempt);
+/* Decides gpu_was_shared and gpu_was_small. `lacks_result`: it exited with status 0,
+ * but a result is missing or, with `has_diverged`, not finite. */
+void attempt_judge_gpu(const struct engine *engine,
+                       const struct attempt *attempt,
+                       bool lacks_result,
+                       bool has_diverged,
+                       struct rec_ended *ended);
+/* The cause of an end that does not count; "": it was not the GPU. */
+const char *gpu_excuse(const struct rec_ended *ended);
+bool attempt_may_await_gpu(const struct attempt *attempt,
+                           const struct rec_ended *ended);
 /* For apply.c: holds a queued trial until it gets such a GPU. */
 void trial_await_gpu(struct engine *engine,
                      struct trial *trial,
@@ -269,13 +286,15 @@ uint64_t agent_room_for(const struct agent *agent,
                         const struct sweep *sweep,
                         const struct resources *need);
 
+/* Ranks an agent with that room. For packed trials, an idle GPU beats any shared one.
+ */
+uint64_t
+agent_emptiness(const struct agent *agent, const struct sweep *sweep, uint64_t room);
 /* The sum of agent_room over all connected agents. */
 uint64_t engine_room(const struct engine *engine, const struct sweep *sweep);
 /* The connected agent with the most capacity for the sweep, or NULL. An avoided agent
  * comes last. */
 struct agent *engine_emptiest(const struct engine *engine, const struct sweep *sweep);
-/* A connected agent whose SWEEP_RULES version is below `rules`, or NULL. */
-const struct agent *engine_agent_before(const struct engine *engine, uint32_t rules);
 /* Slots, free or not, of the agents that take attempts of any sweep. */
 uint64_t engine_slots(const struct engine *engine);
 /* A connected agent works on demand for this sweep. */
@@ -385,7 +404,8 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects);
 /* Resends that file to the attempt's agent before its next attempt of the sweep,
  * because the project information sent with it may be out of date. */
 void engine_forget_sent(const struct attempt *attempt);
-/* Whether a queued trial may start; false only after the budget was lowered. */
+/* Whether a trial may start; false only after the budget was lowered, or if a trial
+ * that moves has been replaced. */
 bool trial_is_in_budget(const struct trial *trial);
 /* The agent that has the trial's checkpoint; NULL: none, or every agent sees it. */
 struct agent *trial_holder(const struct trial *trial);

@@ -17,7 +17,6 @@ struct suggest_known {
     const struct sweep_spec *spec;
     const struct history *history;
     const struct tried *tried; /* NULL: duplicates are allowed */
-    bool failures_teach;       /* see struct suggest_request */
 };
 
 /* The answer; owned by the caller, see suggest_answer_fini. */

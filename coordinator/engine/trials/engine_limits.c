@@ -65,9 +65,6 @@ static void tell(struct attempt *attempt,
         return;
     }
     size_t len = trial_limits(attempt->trial, memo, limits, LIMITS_MAX);
-    if (attempt->agent->rules < 7) {
-        len = limits_for_older_agent(limits, len);
-    }
     uint64_t digest = digest_of(limits, len);
     if (always || digest != attempt->limits_sent) {
         attempt->limits_sent = digest;
@@ -87,7 +84,7 @@ static void push_sweep(const struct engine *engine,
                        const struct sweep *sweep,
                        struct effects *effects)
 {
-    struct prune_memo memo = { .fields = { 0 } };
+    struct prune_memo memo = { .fields = {} };
     size_t pos = 0;
     void *value = NULL;
     while (map_u64_next(&engine->peers, &pos, NULL, &value)) {

@@ -178,7 +178,7 @@ static enum err_code draft_taken(struct space_draft *draft,
     size_t len = 0;
     const struct taken_value *taken = trial_taken(trial, &len);
     for (size_t i = 0; i < len; i++) {
-        struct err err = { 0 };
+        struct err err = {};
         enum err_code code = space_draft_add(draft, &taken[i].asked->params[0], &err);
         if (code == ERR_INVALID) {
             *conflict = err;
@@ -197,7 +197,7 @@ static enum err_code grow(struct engine *engine,
     struct sweep *sweep = trial->sweep;
     AUTO_SPACE_DRAFT struct space_draft draft;
     AUTO_FREE char *text = NULL;
-    struct err left_out = { 0 };
+    struct err left_out = {};
     space_draft_init(&draft, sweep->spec);
     draft.widens = sweep->widenings < WIDENINGS_MAX;
     enum err_code code = draft_taken(&draft, trial, &left_out, conflict);
@@ -354,7 +354,7 @@ void engine_learn_space(struct engine *engine,
                         struct effects *effects)
 {
     const struct trial *trial = attempt->trial;
-    struct err conflict = { 0 };
+    struct err conflict = {};
     size_t taken = 0;
     if (!attempt->revision->spec->space->open) {
         return;

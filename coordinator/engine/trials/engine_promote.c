@@ -18,6 +18,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
@@ -166,7 +167,7 @@ const struct promotions *sweep_promotions(const struct sweep *sweep)
     view.rule = promoting_rule(&sweep->spec->stop);
     promotions_find(&view, &sweep->stopping.standby, most_at_rungs(sweep), found);
     keep_eligible(sweep, found, SIZE_MAX);
-    if (found->now.len == 0 && sweep->rules >= 5 && is_idle_without_result(sweep)) {
+    if (found->now.len == 0 && is_idle_without_result(sweep)) {
         promotions_find_all(&view, &sweep->stopping.standby, found);
         keep_eligible(sweep, found, 1);
     }
@@ -325,7 +326,7 @@ static void send_drop(const struct agent *agent,
                       struct effects *effects)
 {
     for (size_t from = 0; from < len; from += DROP_TRIALS_MAX) {
-        size_t n = len - from < DROP_TRIALS_MAX ? len - from : DROP_TRIALS_MAX;
+        size_t n = MIN_OF(len - from, DROP_TRIALS_MAX);
         struct message message = {
             .kind = TO_AGENT_DROP,
             .as.drop = { .sweep = sweep->key,
@@ -345,7 +346,7 @@ static void
 tell_agent(struct sweep *sweep, struct agent *agent, struct effects *effects)
 {
     struct stopping *stopping = &sweep->stopping;
-    AUTO_VEC VEC(uint32_t) trials = { 0 };
+    AUTO_VEC VEC(uint32_t) trials = {};
     size_t kept = 0;
     for (size_t i = 0; i < stopping->let_go.len; i++) {
         struct left_files files = stopping->let_go.ptr[i];
@@ -398,7 +399,7 @@ void engine_on_kept(struct engine *engine,
     const struct msg_kept *kept = &event->as.kept;
     const struct agent *agent = engine_heard(engine, event, effects);
     const struct sweep *sweep = engine_sweep_by_run(engine, kept->sweep_id);
-    AUTO_VEC VEC(uint32_t) over = { 0 };
+    AUTO_VEC VEC(uint32_t) over = {};
     for (size_t i = 0; agent != NULL && sweep != NULL && i < kept->len; i++) {
         const struct trial *trial = sweep_trial(sweep, kept->trials[i]);
         if (trial != NULL && agent_serves_owner(agent, sweep)

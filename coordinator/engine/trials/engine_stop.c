@@ -117,7 +117,7 @@ void stopping_exclusions_changed(struct sweep *sweep)
     struct stopping *stopping = &sweep->stopping;
     struct rung_table counted = stopping->rungs;
     struct rung_table excluded = stopping->excluded_rungs;
-    stopping->rungs = stopping->excluded_rungs = (struct rung_table){ 0 };
+    stopping->rungs = stopping->excluded_rungs = (struct rung_table){};
     sort_out_rungs(sweep, &counted);
     sort_out_rungs(sweep, &excluded);
     list_finished_again(sweep);
@@ -129,7 +129,7 @@ void stopping_rules_changed(struct sweep *sweep, const struct sweep_spec *before
     struct stopping *stopping = &sweep->stopping;
     rung_table_fini(&stopping->rungs);
     rung_table_fini(&stopping->excluded_rungs);
-    stopping->rungs = stopping->excluded_rungs = (struct rung_table){ 0 };
+    stopping->rungs = stopping->excluded_rungs = (struct rung_table){};
     stopping->limits_changed = true;
     sweep_end_standby(sweep);
     if (sweep_spec_stops(before) && sweep_spec_stops(sweep->spec)
@@ -151,9 +151,7 @@ static void add_to_curve(struct trial *trial, int64_t step, double loss)
     if (trial->curve == NULL) {
         trial->curve = mem_alloc(sizeof *trial->curve);
     }
-    if (trial->sweep->rules > 0) {
-        step = step_line_next(&trial->curve->line, step);
-    }
+    step = step_line_next(&trial->curve->line, step);
     IGNORE_ERR(!curve_add(trial->curve, step, loss), "see above");
 }
 
@@ -260,15 +258,6 @@ void trial_end_curve(struct trial *trial)
 
 /* ---- asking ---- */
 
-/* The last SWEEP_RULES under which pruners decide as Optuna's do. */
-#define OPTUNA_RULES 6u
-
-static uint32_t pruning_rules(const struct sweep *sweep)
-{
-    return sweep->spec->of_optuna && sweep->rules > OPTUNA_RULES ? OPTUNA_RULES
-                                                                 : sweep->rules;
-}
-
 struct prune_view sweep_view(const struct sweep *sweep)
 {
     const struct stopping *stopping = &sweep->stopping;
@@ -281,8 +270,8 @@ struct prune_view sweep_view(const struct sweep *sweep)
                                 .finished_losses = stopping->finished_losses.ptr,
                                 .finished_len = stopping->finished.len,
                                 .rungs = &stopping->rungs,
-                                .sweep_rules = pruning_rules(sweep),
-                                .space = sweep->rules >= 3 ? sweep->spec->space : NULL,
+                                .like_optuna = sweep->spec->of_optuna,
+                                .space = sweep->spec->space,
                                 .sampler_learns = sweep->spec->sampler->learns,
                                 .point_of = sweep_point_of,
                                 .points = sweep };
@@ -387,7 +376,7 @@ static uint32_t count_as_good(const struct trial *trial,
 static bool is_spared(const struct trial *trial, const struct prune_verdict *verdict)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
-    double told[RESULTS_MAX] = { 0 }; /* clang-tidy does not see it filled */
+    double told[RESULTS_MAX] = {}; /* clang-tidy does not see it filled */
     if (results_len(spec) == 1 || verdict->compared == 0 || isnan(verdict->value)) {
         return false;
     }

@@ -18,11 +18,13 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/curves/continuation.h"
+#include "coordinator/engine/curves/overrun.h"
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/in_place.h"
 #include "coordinator/engine/trials/job_end.h"
-#include "coordinator/engine/trials/overrun.h"
 #include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/whole_job.h"
 #include "core/cause.h"
@@ -147,6 +149,7 @@ static void keep_notes(struct engine *engine,
         }
     }
     record.seq = last_seq;
+    record.receipt = report_receipt(trial, report);
     record.as.notes.notes = notes;
     record.as.notes.len = len;
     engine_emit(engine, effects, &record);
@@ -206,12 +209,11 @@ objective_so_far(const struct attempt *attempt, double *value_out, int64_t *step
     return attempt_result(attempt, 0, value_out, step_out);
 }
 
-/* Whether a value of the newest file's i-th result is unusable. Sweeps with earlier
- * rules take infinite objectives as they are. */
+/* Whether a value of the newest file's i-th result is unusable. */
 static bool is_unusable(const struct sweep *sweep, size_t i, double value)
 {
     return isnan(value)
-           || (sweep->rules >= 3 && i < objectives_len(sweep->spec)
+           || (i < objectives_len(sweep->spec)
                && objective_diverged(results_at(sweep->spec, i), value));
 }
 
@@ -315,7 +317,7 @@ static bool is_excused(const struct engine *engine,
     return (ended->unprepared && unprepared_requeues(engine, attempt))
            || ((ended->log_actions & LOG_EXCLUDE_AGENT) != 0
                && ended->end == END_FAILED)
-           || (blame == BLAME_NEIGHBOR && attempt_may_await_gpu(attempt));
+           || (blame == BLAME_NEIGHBOR && attempt_may_await_gpu(attempt, ended));
 }
 
 static void judge_end(const struct engine *engine,
@@ -326,9 +328,7 @@ static void judge_end(const struct engine *engine,
     if (is_excused(engine, attempt, ended)) {
         ended->state = state_after_failure(engine, attempt, END_CANCELLED);
         ended->counts = false;
-        strbuf_adds(cause, ended->gpu_out_of_memory && cause->len == 0
-                               ? "out of memory on a shared GPU"
-                               : "");
+        strbuf_adds(cause, cause->len == 0 ? gpu_excuse(ended) : "");
         return;
     }
     switch (ended->end) {
@@ -495,6 +495,17 @@ static bool attempt_fills_disks(const struct engine *engine,
                || !others_can(engine, attempt->agent, trial->sweep));
 }
 
+static void review_results(struct engine *engine,
+                           const struct trial *trial,
+                           const struct rec_ended *ended,
+                           struct effects *effects)
+{
+    validation_review(engine, trial, effects);
+    if (ended->steps.longest > 0) {
+        overrun_review(engine, trial->sweep, effects);
+    }
+}
+
 /* Decides what becomes of the trial and records it. `ended` holds what the agent said
  * (or what was concluded about it). */
 static void end_attempt(struct engine *engine,
@@ -520,8 +531,9 @@ static void end_attempt(struct engine *engine,
     const char *missing =
         ended.end == END_EXITED ? result_missing(attempt, &value) : NULL;
     struct rec_result results[RESULTS_MAX];
-    ended.gpu_out_of_memory &= ended.end == END_FAILED || missing != NULL;
+    attempt_judge_gpu(engine, attempt, missing != NULL, !isfinite(value), &ended);
     judge_end(engine, attempt, &ended, &why);
+    population_set_result(attempt, &ended);
     bool no_retry = judge_log(&ended);
     judge_first_seed(attempt, &ended);
     ended.stop_undone = (attempt->stop == STOP_PRUNED || attempt->advice.stop)
@@ -544,21 +556,18 @@ static void end_attempt(struct engine *engine,
     record.as.ended = ended;
     bool retried = trial->retried;
     bool fills_disks = attempt_fills_disks(engine, attempt, &ended);
-    if (ended.has_value) {
-        record.as.ended.results = results;
-        record.as.ended.results_len = list_results(attempt, results);
-    }
+    record.as.ended.results = ended.has_value ? results : NULL;
+    record.as.ended.results_len = ended.has_value ? list_results(attempt, results) : 0;
+    packing_see_end(engine, attempt, &ended, effects);
     interruption_report(engine, attempt, &ended, cause, effects);
     engine_emit(engine, effects, &record); /* attempt is gone now */
     agent_review_places(engine, agent);
-    if (ended.steps.longest > 0) {
-        overrun_review(engine, sweep, effects);
-    }
+    review_results(engine, trial, &ended, effects);
     keep_decide(engine, trial, effects);
     engine_run_over(engine, trial, retried, effects);
     if (missing != NULL && isfinite(value) && is_first_try(trial)
         && sweep->state == SWEEP_RUNNING && !ended.gpu_out_of_memory
-        && !may_be_the_nodes_fault(engine, trial)) {
+        && !ended.gpu_was_shared && !may_be_the_nodes_fault(engine, trial)) {
         pause_without_result(engine, sweep, trial->number, missing, effects);
     }
     if (unprepared && sweep->state == SWEEP_RUNNING) {
@@ -672,6 +681,7 @@ static void take_fresh(struct engine *engine,
         int64_t behind = trial_last_step(trial);
         keep_points(engine, trial, report->key, points, effects);
         overrun_see_points(engine, attempt, effects);
+        packing_see_report(engine, attempt, effects);
         engine_judge(engine, attempt, behind, report->judged, effects);
     }
     if (report->notes.len > fresh.note_from) {
@@ -683,6 +693,7 @@ static void take_fresh(struct engine *engine,
         engine_stopped_by_agent(engine, attempt, &report->stopped_by, report->cause,
                                 effects);
     }
+    in_place_see_report(engine, attempt, report, effects);
     if (fresh.ended) {
         end_attempt(engine, attempt, ended_from_report(engine, attempt, report), last,
                     report->cause, effects);
@@ -759,7 +770,10 @@ void engine_on_report(struct engine *engine,
     }
     struct attempt *live = trial->live;
     if (!attempt_is_agents(live, agent, report->key)) {
-        trial_bar_return(trial, report->key.attempt);
+        /* An agent still has the reports that were collected, and can repeat them. */
+        if (event->peer != engine->collector || report->points.len > 0) {
+            trial_bar_return(trial, report->key.attempt);
+        }
         take_superseded(engine, trial, report, effects);
         engine_posted_reported(engine, report, effects);
         ack.drop_checkpoint = checkpoint_is_over(trial, agent);

@@ -76,6 +76,7 @@ void job_end_see_attempt(struct engine *engine,
         ends->job = agent->job;
         ends->boot = agent->boot;
         ends->may_have_saved = ended->end == END_LOST && trial->joined != NULL;
+        ends->held_on = agent->held_job == agent->job ? agent : ends->held_on;
         if (agent->oom_job == agent->job) {
             count_oom(trial, agent);
         }
@@ -99,8 +100,7 @@ add_interrupted(struct trial *trial, const struct agent *agent, trial_vec *out)
 static void
 blame_trials(struct engine *engine, struct agent *agent, struct effects *effects)
 {
-    AUTO_VEC trial_vec trials = { 0 };
-    agent->oom_job = agent->job;
+    AUTO_VEC trial_vec trials = {};
     for (size_t i = 0; i < engine->active.len; i++) {
         const struct sweep *sweep = engine->active.ptr[i];
         for (size_t k = 0; k < sweep->trials.len; k++) {
@@ -108,7 +108,9 @@ blame_trials(struct engine *engine, struct agent *agent, struct effects *effects
         }
     }
     for (size_t i = 0; i < trials.len; i++) {
-        if (trials.ptr[i]->past != NULL) { /* a failure may have ended its sweep */
+        if (agent->oom_job != agent->job) {
+            trials.ptr[i]->past->job_ends.held_on = agent;
+        } else if (trials.ptr[i]->past != NULL) { /* a failure may end its sweep */
             count_oom(trials.ptr[i], agent);
             fail_if_fatal(engine, trials.ptr[i], effects);
         }
@@ -137,6 +139,19 @@ void job_end_see_change(struct engine *engine,
                            strchr(change->cause, ':'),
                            is_oom ? "; request more with run.resources.memory" : ""));
     if (is_oom) {
-        blame_trials(engine, agent, effects);
+        agent->oom_job = agent->job;
+    } else {
+        agent->held_job = agent->job;
+        mem_free(agent->hold);
+        agent->hold = mem_printf("its job was %s", change->cause);
     }
+    blame_trials(engine, agent, effects);
+}
+
+const char *job_end_hold(const struct trial *trial, const struct agent *agent)
+{
+    if (agent == nullptr || agent->job == 0 || agent->held_job != agent->job) {
+        agent = trial->past != nullptr ? trial->past->job_ends.held_on : nullptr;
+    }
+    return agent != nullptr ? agent->hold : nullptr;
 }

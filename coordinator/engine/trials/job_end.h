@@ -18,5 +18,8 @@ void job_end_see_attempt(struct engine *engine,
 void job_end_see_change(struct engine *engine,
                         const struct pool_change *change,
                         struct effects *effects);
+/* The last hold that interrupted the trial since it made progress; nullptr: none.
+ * `agent`, if given, has the attempt that is ending. */
+const char *job_end_hold(const struct trial *trial, const struct agent *agent);
 
 #endif

@@ -3,11 +3,13 @@
  * (core/keep_plan.h), and warns when their files do not fit. */
 #include "coordinator/engine/trials/trials.h"
 
+#include "base/minmax.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/cells.h"
+#include "coordinator/engine/curves/continuation.h"
+#include "coordinator/engine/curves/overrun.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/trials/overrun.h"
 #include "coordinator/engine/trials/population.h"
 #include "core/spec/spec_config.h"
 #include "core/work_files.h"
@@ -32,7 +34,8 @@ static uint32_t trials_kept(const struct sweep *sweep)
 {
     const struct sweep_spec *spec = sweep->spec;
     if (spec->once
-        || (!keeps_work_files(sweep_newest(sweep)) && !keeps_checkpoints(spec))) {
+        || (!keeps_work_files(sweep_newest(sweep)) && !keeps_checkpoints(spec)
+            && !sweep->writes_files)) {
         return 0;
     }
     return spec->keep_files.best > 0 ? spec->keep_files.best : 1;
@@ -53,7 +56,7 @@ bool attempt_discards_files(const struct attempt *attempt)
         if (rule.keep != KEEP_BEST) {
             return false;
         }
-        kept = rule.keep_len > kept ? rule.keep_len : kept;
+        kept = MAX_OF(rule.keep_len, kept);
     }
     double value = 0;
     int64_t step = 0;
@@ -74,6 +77,7 @@ struct ranking_draft {
     VEC(struct keep_entry) trials;
     const struct artifact_rule *rule; /* NULL: for `keep_files` */
     size_t first, leaders;            /* of the sweep that is being added */
+    bool is_short;                    /* of space */
 };
 
 static bool has_open_repeats(const struct trial *trial)
@@ -99,45 +103,58 @@ static void add_trial(struct ranking_draft *ranking,
     vec_push(&ranking->trials, ranked);
 }
 
-/* The runs of `winnow confirm`. Any trial may still win while some are open. */
-static void
-add_extra_runs(struct ranking_draft *ranking, struct trial *const *best, size_t len)
+enum repeat_kinds {
+    REPEATS_OF_FILE = 1,
+    REPEATS_OF_CONFIRM = 2,
+    REPEATS_ALL = 3
+};
+
+/* Its further seeds. The rules of `artifacts` apply to whole trials. */
+static void add_repeats(struct ranking_draft *ranking,
+                        const struct trial *trial,
+                        enum repeat_kinds kinds,
+                        enum keep_standing standing)
 {
-    bool is_open = false;
-    for (size_t i = 0; i < len; i++) {
-        is_open |= has_open_repeats(best[i]);
-    }
-    for (size_t i = 0; i < len; i++) {
-        for (uint32_t k = 1; k < trial_run_count(best[i]); k++) {
-            const struct trial *run = trial_run_at(best[i], k);
-            if (run->is_extra && run->state == TRIAL_FINISHED) {
-                add_trial(ranking, run,
-                          i == 0 || is_open ? STANDING_RUNNER_UP : STANDING_LOSER);
-            }
+    for (uint32_t i = 1; ranking->rule == nullptr && i < trial_run_count(trial); i++) {
+        const struct trial *run = trial_run_at(trial, i);
+        if (run->state == TRIAL_FINISHED
+            && (kinds & (run->is_extra ? REPEATS_OF_CONFIRM : REPEATS_OF_FILE)) != 0) {
+            add_trial(ranking, run, standing);
         }
     }
 }
 
-/* On a Pareto front, or without an objective, no trial is better than another. */
+/* On a Pareto front, or without an objective, no trial is better than another. Only the
+ * best trial's `repeats` get space before the first seeds of the others. The runs of
+ * `winnow confirm` do not, because it may make one of those the winner. */
 static void add_leaders(struct ranking_draft *ranking, const struct sweep *sweep)
 {
     bool are_equal = sweep->spec->more_len > 0 || sweep->spec->no_objective;
     uint32_t kept =
         ranking->rule != NULL ? ranking->rule->keep_len : trials_kept(sweep);
-    AUTO_FREE struct trial **best = keep_best_now(sweep, &ranking->leaders);
+    size_t len = 0;
+    AUTO_FREE struct trial **best = keep_best_now(sweep, &len);
     ranking->first = ranking->trials.len;
-    for (size_t i = 0; i < ranking->leaders; i++) {
+    bool is_open = false; /* then `winnow confirm` may still make any trial win */
+    for (size_t i = 0; i < len; i++) {
+        is_open |= has_open_repeats(best[i]);
         add_trial(ranking, best[i],
                   i >= kept             ? STANDING_LOSER
                   : i == 0 || are_equal ? STANDING_BEST
                                         : STANDING_RUNNER_UP);
+        if (i == 0) {
+            add_repeats(ranking, best[i], REPEATS_OF_FILE, STANDING_RUNNER_UP);
+        }
     }
-    if (ranking->rule == NULL) {
-        add_extra_runs(ranking, best, ranking->leaders);
+    for (size_t i = 0; i < len; i++) {
+        add_repeats(ranking, best[i], i == 0 ? REPEATS_OF_CONFIRM : REPEATS_ALL,
+                    i < kept || is_open ? STANDING_RUNNER_UP : STANDING_LOSER);
     }
+    ranking->leaders = ranking->trials.len - ranking->first;
 }
 
-/* A trial whose repeats failed or were cancelled keeps its files for a retry. */
+/* A trial whose repeats failed or were cancelled keeps its files for a retry. One that
+ * has no rank yet keeps those of its further seeds, unless space is short. */
 static void add_unless_leader(struct ranking_draft *ranking, const struct trial *trial)
 {
     bool adds = trial_state_is_final(trial->state) && !trial->excluded
@@ -147,6 +164,9 @@ static void add_unless_leader(struct ranking_draft *ranking, const struct trial 
     }
     if (adds) {
         add_trial(ranking, trial, STANDING_LOSER);
+        add_repeats(ranking, trial, REPEATS_ALL, STANDING_LOSER);
+    } else if (ranking->is_short && trial_awaits_runs(trial)) {
+        add_repeats(ranking, trial, REPEATS_ALL, STANDING_RUNNER_UP);
     }
 }
 
@@ -160,6 +180,20 @@ static void add_sweep(struct ranking_draft *ranking, const struct sweep *sweep)
     }
 }
 
+/* The rankings of a long sweep omit most losers, so the store cannot add up their
+ * files, and each gets an equal share of the size. */
+static uint64_t loser_bytes(const struct sweep *sweep)
+{
+    const struct keep_files *keep = &sweep->spec->keep_files;
+    uint64_t trials =
+        MAX_OF((uint64_t)sweep->trials_total, (uint64_t)sweep->trials.len);
+    if (keep->best == 0 || sweep->spec->population != nullptr) {
+        return 0;
+    }
+    return trials > ARTIFACT_KEEP_MAX ? MIN_OF(keep->others_bytes, keep->bytes / trials)
+                                      : keep->others_bytes;
+}
+
 /* Frees the ranking. `reason` has the run and the shortage. */
 static void emit_ranking(struct engine *engine,
                          const struct sweep *sweep,
@@ -171,6 +205,7 @@ static void emit_ranking(struct engine *engine,
     reason.len = ranking->trials.len;
     reason.size = ranking->rule != NULL ? UINT64_MAX : sweep->spec->keep_files.bytes;
     reason.pattern = ranking->rule != NULL ? ranking->rule->path : NULL;
+    reason.loser_bytes = ranking->rule != nullptr ? 0 : loser_bytes(sweep);
     struct record record = { .kind = REC_FILES_RANKED,
                              .key.sweep = sweep->key,
                              .as.files_ranked = reason };
@@ -186,7 +221,7 @@ static void review_rule(struct engine *engine,
                         struct keep_ranking reason,
                         struct effects *effects)
 {
-    struct ranking_draft ranking = { .rule = rule };
+    struct ranking_draft ranking = { .rule = rule, .is_short = reason.shortage > 0 };
     const struct cells *matrix = reason.shortage > 0 ? sweep->matrix : NULL;
     add_sweep(&ranking, sweep);
     for (size_t i = 0; matrix != NULL && i < matrix->all.len; i++) {
@@ -226,7 +261,8 @@ void kept_files_edited(struct engine *engine,
                        struct effects *effects)
 {
     const struct keep_files *now = &sweep->spec->keep_files;
-    if (now->best < before->best || now->bytes < before->bytes) {
+    if (now->best < before->best || now->bytes < before->bytes
+        || now->others_bytes < before->others_bytes) {
         review_all_rules(engine, sweep, 0, 0, effects);
     }
 }
@@ -247,22 +283,22 @@ static void drop_files(struct engine *engine,
     engine_emit(engine, effects, &record);
 }
 
-/* The first run has the trial's files, but see add_extra_runs. */
+/* A finished one keeps its files as long as its trial does. */
 static void
-drop_repeat(struct engine *engine, const struct trial *repeat, struct effects *effects)
+end_repeat(struct engine *engine, const struct trial *repeat, struct effects *effects)
 {
     if (keeps_work_files(sweep_newest(repeat->sweep))
-        && !(repeat->is_extra && repeat->state == TRIAL_FINISHED)) {
+        && repeat->state != TRIAL_FINISHED) {
         drop_files(engine, repeat, WORK_FILES_PATTERN, 0, effects);
     }
-    if (repeat->is_extra) {
+    if (repeat->of->state == TRIAL_FINISHED) {
         kept_files_review(engine, repeat->sweep, effects);
     }
 }
 
 /* The last attempt has stored all files that followed the trial, so the others were
- * removed by the program or half written. Only `auto` and `pbt` rule out older agents,
- * on which files do not follow. */
+ * removed by the program or half written. Only with `auto` and `pbt` do all files
+ * follow a trial to another machine. */
 static void drop_earlier_attempts(struct engine *engine,
                                   const struct trial *trial,
                                   struct effects *effects)
@@ -312,7 +348,7 @@ void kept_files_trial_ended(struct engine *engine,
         return;
     }
     if (trial->of != NULL) {
-        drop_repeat(engine, trial, effects);
+        end_repeat(engine, trial, effects);
     } else if (sweep->trials.len <= ARTIFACT_KEEP_MAX
                || sweep->counts[TRIAL_FINISHED] == (trial->state == TRIAL_FINISHED)) {
         /* Until there is a result, failed and pruned trials may have files. */
@@ -335,13 +371,12 @@ void keep_forward_warnings(struct engine *engine,
                            const struct rec_notes *notes,
                            struct effects *effects)
 {
-    static const char *const names[] = { TAG_FILES_DISCARDED, TAG_FILES_SHARED,
-                                         TAG_FILES_REPEATED,  TAG_FILES_REUSABLE,
-                                         TAG_FILES_REPLACED,  TAG_FILES_LINKED,
-                                         TAG_FILES_CHANGED,   TAG_SAVES_UNPROTECTED,
-                                         TAG_SAVES_CUT,       TAG_SAVES_UNUSED,
-                                         TAG_SAVES_OVERRUN,   TAG_POPULATION_SAVES,
-                                         TAG_POPULATION_PACE };
+    static const char *const names[] = { TAG_FILES_DISCARDED,   TAG_FILES_SHARED,
+                                         TAG_FILES_REPEATED,    TAG_FILES_REPLACED,
+                                         TAG_FILES_LINKED,      TAG_FILES_CHANGED,
+                                         TAG_SAVES_UNPROTECTED, TAG_SAVES_CUT,
+                                         TAG_SAVES_UNUSED,      TAG_SAVES_OVERRUN,
+                                         TAG_POPULATION_SAVES,  TAG_POPULATION_PACE };
     struct sweep *sweep = trial->sweep;
     for (size_t i = 0; i < notes->len; i++) {
         const struct rec_note *note = &notes->notes[i];
@@ -367,7 +402,7 @@ static uint64_t expected_keepers(const struct sweep *sweep,
     uint64_t kept = sweep->trials_total > 0 ? sweep->trials_total : ARTIFACT_KEEP_MAX;
     if (files->kept_bytes > files->bytes / 2) {
         kept = sweep->spec->keep_files.bytes / files->kept_bytes;
-        return kept == 0 ? 1 : kept < trials_kept(sweep) ? kept : trials_kept(sweep);
+        return kept == 0 ? 1 : MIN_OF(kept, trials_kept(sweep));
     }
     for (size_t i = 0; i < sweep->spec->artifacts_len; i++) {
         const struct artifact_rule rule = keep_rule_at(sweep, i);
@@ -398,8 +433,7 @@ static void warn_if_too_large(struct sweep *sweep,
         uint64_t done = cell->counts[TRIAL_FINISHED];
         further += cell->state == SWEEP_RUNNING && most > done ? most - done : 0;
     }
-    uint64_t room =
-        files->disk_free < files->quota_free ? files->disk_free : files->quota_free;
+    uint64_t room = MIN_OF(files->disk_free, files->quota_free);
     if (further * files->bytes <= room) {
         return;
     }

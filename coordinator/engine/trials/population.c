@@ -5,8 +5,11 @@
 #include <math.h>
 
 #include "base/minmax.h"
+#include "base/sort.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/trials/trials.h"
+#include "core/spec/results.h"
 
 /* Restarts are judged after so many, and only if each costs at least this time. */
 #define RESTARTS_MIN   4
@@ -38,7 +41,7 @@ int64_t population_rung(const struct sweep *sweep)
 static const struct trial *holder_of_files(const struct trial *trial)
 {
     const struct member *member = trial->member;
-    return member == NULL ? NULL : member->rung > 0 ? trial : member->source;
+    return member == NULL ? NULL : member->has_waited ? trial : member->source;
 }
 
 struct member_start member_start_of(const struct attempt *attempt)
@@ -47,7 +50,7 @@ struct member_start member_start_of(const struct attempt *attempt)
     const struct trial *holder = holder_of_files(trial);
     const struct population *population = attempt->revision->spec->population;
     if (population == NULL) {
-        return (struct member_start){ 0 };
+        return (struct member_start){};
     }
     struct member_start start = { attempt->pause_step > 0 ? attempt->pause_step
                                                           : population->max,
@@ -74,7 +77,7 @@ static bool may_train(const struct trial *trial)
 
 static bool is_new_copy(const struct trial *copy, const struct trial *of)
 {
-    return trial_source_of(copy) == of && copy->member->rung == 0 && may_train(copy);
+    return trial_source_of(copy) == of && !copy->member->has_waited && may_train(copy);
 }
 
 bool member_needs_files(const struct trial *trial)
@@ -112,7 +115,7 @@ void population_promotions(const struct sweep *sweep, struct promotions *out)
         const struct trial *trial = sweep->trials.ptr[i];
         if (is_waiting(trial)
             && (rung == 0
-                || max_i64(trial->member->last.step, trial->member->rung) < rung)
+                || MAX_OF(trial->member->last.step, trial->member->rung) < rung)
             && !trial->excluded && trial_fits_sweep(trial)
             && !has_unstarted_copy(trial)) {
             const struct promotion promotion = {
@@ -163,8 +166,11 @@ static void check_restarts(struct engine *engine,
              mem_printf(
                  "restarts take most of the time: at each rung, the program needs "
                  "%.1f s to start and stop, and trains for %.1f s; raise "
-                 "stop.every, or set run.preload to import Python's libraries once",
-                 costs->other_ms / scale, costs->training_ms / scale),
+                 "stop.every%s",
+                 costs->other_ms / scale, costs->training_ms / scale,
+                 attempt->trial->sweep->spec->run.preload
+                     ? ""
+                     : ", or set run.preload to import Python's libraries once"),
              effects);
     }
 }
@@ -181,7 +187,7 @@ static void check_pause(struct engine *engine,
                  "trial %u reached step %lld without saving a checkpoint, so it "
                  "and its copies repeat steps; the program must save at least "
                  "every %lld steps, in its working directory or {checkpoint_dir}",
-                 attempt->trial->number, (long long)attempt->trial->member->last.step,
+                 attempt->trial->number, (long long)trial_last_step(attempt->trial),
                  (long long)attempt->revision->spec->population->every),
              effects);
     }
@@ -198,44 +204,65 @@ static void check_overshoot(struct engine *engine,
     if (attempt->pause_step > 0 && attempt->stop == STOP_PRUNED && attempt->since.ns > 0
         && step - attempt->stop_step >= attempt->revision->spec->population->every) {
         warn(engine, attempt, TAG_POPULATION_PACE,
-             mem_printf("trial %u was to wait at step %lld, but ran on to step %lld, "
-                        "so it is ranked and copied at that step; raise stop.every, or "
-                        "let the program exit after step $WINNOW_STOP_STEP",
-                        trial->number, (long long)attempt->stop_step, (long long)step),
-             effects);
-    }
-}
-
-static void check_unit(struct engine *engine,
-                       const struct attempt *attempt,
-                       struct effects *effects)
-{
-    const struct trial *trial = attempt->trial;
-    if (attempt->pause_step > 0 && trial->sweep->stopping.ranked_step == 0
-        && attempt->stop == STOP_PRUNED
-        && attempt->stop_step > attempt->revision->spec->population->max) {
-        warn(engine, attempt, TAG_POPULATION_PACE,
-             mem_printf("trial %u went straight to step %lld, beyond stop.max, so it "
-                        "ends without a ranking; 'every' and 'max' count the steps "
-                        "that the program reports, which may be batches",
-                        trial->number, (long long)attempt->stop_step),
+             mem_printf(
+                 "trial %u was to wait at step %lld, but ran on to step %lld, "
+                 "so it is ranked and copied with more training; raise stop.every, or "
+                 "let the program exit after step $WINNOW_STOP_STEP",
+                 trial->number, (long long)attempt->stop_step, (long long)step),
              effects);
     }
 }
 
 /* ---- the end of an attempt ---- */
 
-struct member_report member_last_report(const struct trial *trial)
+static bool is_same(struct member_report a, struct member_report b)
+{
+    return a.step == b.step && a.value == b.value;
+}
+
+/* On its own curve. The value is NaN if there is none. */
+static struct member_report report_before(const struct trial *trial, int64_t step)
 {
     const struct curve *curve = trial->curve;
-    if (curve != NULL && curve->len > 0) {
-        return (struct member_report){ curve->steps[curve->len - 1],
-                                       objective_loss(&trial->sweep->spec->objective,
-                                                      curve->losses[curve->len - 1]) };
-    }
+    size_t len = curve != nullptr ? lower_bound_i64(curve->steps, curve->len, step) : 0;
+    return len > 0
+               ? (struct member_report){ curve->steps[len - 1],
+                                         objective_loss(&trial->sweep->spec->objective,
+                                                        curve->losses[len - 1]) }
+               : (struct member_report){ -1, (double)NAN };
+}
+
+/* A copy may have none of its own yet, and its source may have moved on since. */
+static struct member_report last_report(const struct trial *trial, int64_t before)
+{
+    struct member_report own = report_before(trial, before);
     const struct trial *holder = holder_of_files(trial);
-    return holder != NULL ? holder->member->last
-                          : (struct member_report){ .value = (double)NAN };
+    if (own.step >= 0 || holder == nullptr) {
+        return own;
+    }
+    return holder->member->last.step < before ? holder->member->last
+                                              : trial->member->last;
+}
+
+bool member_has_report(const struct trial *trial, struct member_report report)
+{
+    return is_same(last_report(trial, MIN_OF(report.step, INT64_MAX - 1) + 1), report)
+           || (trial->member != nullptr && is_same(trial->member->last, report));
+}
+
+/* The report that its newest save belongs to, or else its last one. */
+static struct member_report saved_report(const struct attempt *attempt,
+                                         const struct rec_ended *ended)
+{
+    const struct trial *trial = attempt->trial;
+    int64_t unsaved = ended->unsaved_step > 0 ? ended->unsaved_step : INT64_MAX;
+    /* Its curve may still have steps that were lost when it began to wait. */
+    if (holder_of_files(trial) == trial && trial->last_end == END_PRUNED
+        && (attempt->seen.len == 0 || unsaved <= trial->curve_from)) {
+        return trial->member->last;
+    }
+    struct member_report saved = last_report(trial, unsaved);
+    return isnan(saved.value) ? last_report(trial, INT64_MAX) : saved;
 }
 
 /* A program that exits at the rung may have obeyed WINNOW_STOP_STEP. If it counts from
@@ -249,50 +276,137 @@ has_arrived(const struct attempt *attempt, struct member_report last, bool has_e
                           : last.step >= attempt->pause_step);
 }
 
-/* The last report counts instead of the one at the rung: the last save belongs to it.
- */
+/* A copy without a step of its own has nothing that its source lacks. */
+static bool is_cut_by_end(const struct engine *engine,
+                          const struct attempt *attempt,
+                          const struct rec_ended *ended)
+{
+    const struct trial *trial = attempt->trial;
+    return ended->end == END_CANCELLED && !trial->stopped_alone
+           && sweep_is_over(engine, trial->sweep, nullptr)
+           && (attempt->stop == STOP_CANCELLED || attempt->stop == STOP_RECALLED)
+           && !isnan(report_before(trial, INT64_MAX).value)
+           && (attempt->seen.len > 0 || trial->last_end == END_PRUNED
+               || trial->resumed);
+}
+
+static void begin_waiting(struct engine *engine,
+                          const struct attempt *attempt,
+                          enum population_event event,
+                          struct rec_ended *ended,
+                          struct effects *effects)
+{
+    struct member_report saved = saved_report(attempt, ended);
+    AUTO_FREE char *cause =
+        mem_printf(event == POPULATION_ARRIVED
+                       ? "waits for the other members after step %lld"
+                       : "waits after step %lld, since its sweep has ended",
+                   (long long)saved.step);
+    struct record record = { .kind = REC_POPULATION,
+                             .key = attempt_key_of(attempt),
+                             .run_key = attempt->trial->run_key,
+                             .seq = attempt->seq,
+                             .cause = cause,
+                             .as.population = { event, saved.step, saved.value } };
+    engine_emit(engine, effects, &record);
+    ended->end = END_PRUNED;
+}
+
+/* Its reports decide whether it has arrived, so a program that saves rarely is still
+ * ranked at each rung. */
 void population_see_end(struct engine *engine,
                         struct attempt *attempt,
                         struct rec_ended *ended,
                         struct effects *effects)
 {
-    const struct trial *trial = attempt->trial;
     const struct population *population = attempt->revision->spec->population;
     bool has_exited = ended->end == END_EXITED;
+    if (population != nullptr && is_cut_by_end(engine, attempt, ended)) {
+        begin_waiting(engine, attempt, POPULATION_PAUSED, ended, effects);
+        return;
+    }
     if (population == NULL
         || !(has_exited
              || (ended->end == END_PRUNED && attempt->stop == STOP_PRUNED))) {
         return;
     }
-    struct member_report last = member_last_report(trial);
-    check_unit(engine, attempt, effects);
+    struct member_report last = last_report(attempt->trial, INT64_MAX);
     check_overshoot(engine, attempt, last.step, effects);
     if (last.step > population->max) {
         ended->end = END_EXITED;
     } else if (has_arrived(attempt, last, has_exited)) {
-        AUTO_FREE char *cause = mem_printf(
-            "waits for the other members after step %lld", (long long)last.step);
-        struct record record = { .kind = REC_POPULATION,
-                                 .key = attempt_key_of(attempt),
-                                 .run_key = trial->run_key,
-                                 .seq = attempt->seq,
-                                 .cause = cause,
-                                 .as.population = { POPULATION_ARRIVED, last.step,
-                                                    last.value } };
-        engine_emit(engine, effects, &record);
-        ended->end = END_PRUNED;
+        begin_waiting(engine, attempt, POPULATION_ARRIVED, ended, effects);
         check_pause(engine, attempt, ended, effects);
     }
+}
+
+void population_set_result(const struct attempt *attempt, struct rec_ended *ended)
+{
+    const struct sweep_spec *spec = attempt->trial->sweep->spec;
+    if (spec->population == nullptr || !ended->has_value
+        || objective_reads(&spec->objective) != READ_LAST
+        || (!ended->standby && ended->unsaved_step <= 0)) {
+        return;
+    }
+    struct member_report saved =
+        ended->standby ? attempt->trial->member->last : saved_report(attempt, ended);
+    if (!isnan(saved.value) && !objective_diverged(&spec->objective, saved.value)) {
+        ended->value = saved.value;
+        ended->step = saved.step;
+    }
+}
+
+/* ---- the end of the sweep ---- */
+
+/* " at steps 1 to 6", as the first finished member has reported. */
+static void print_steps(const struct sweep *sweep, struct strbuf *out)
+{
+    const struct stopping *stopping = &sweep->stopping;
+    const struct curve *curve =
+        stopping->finished.len > 0 ? stopping->finished.ptr[0] : nullptr;
+    if (curve != nullptr && curve->len > 1) {
+        strbuf_addf(out, " at steps %lld to %lld", (long long)curve->steps[0],
+                    (long long)curve->steps[curve->len - 1]);
+    } else if (curve != nullptr && curve->len == 1) {
+        strbuf_addf(out, " only at step %lld", (long long)curve->steps[0]);
+    }
+}
+
+char *population_failure(const struct sweep *sweep)
+{
+    const struct population *population = sweep->spec->population;
+    if (population == nullptr) {
+        return nullptr;
+    }
+    if (sweep->counts[TRIAL_FINISHED] == 0) {
+        return mem_strdup("no member of its population is left");
+    }
+    if (population->size == 1 || sweep->stopping.ranked_step > 0) {
+        return nullptr;
+    }
+    AUTO_STRBUF struct strbuf steps = STRBUF_INIT(CAUSE_BYTES_MAX);
+    print_steps(sweep, &steps);
+    return mem_printf(
+        "no member was ranked: the program reports '%s'%s, but stop.every "
+        "is %lld and stop.max is %lld; give both in the unit of those "
+        "steps, epochs or batches",
+        sweep->spec->objective.metric, strbuf_cstr(&steps),
+        (long long)population->every, (long long)population->max);
 }
 
 /* ---- the schedule ---- */
 
 void member_print_schedule(const struct trial *trial, struct strbuf *out)
 {
-    AUTO_VEC VEC(const struct trial *) copies = { 0 };
+    AUTO_VEC VEC(const struct trial *) copies = {};
     for (; trial_source_of(trial) != NULL; trial = trial_source_of(trial)) {
-        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-        vec_push(&copies, trial);
+        /* An ancestor that never saved has left nothing in the model. */
+        if (copies.len == 0
+            || trial->member->source_step
+                   < copies.ptr[copies.len - 1]->member->source_step) {
+            /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+            vec_push(&copies, trial);
+        }
     }
     strbuf_addc(out, '[');
     for (size_t i = copies.len; i-- > 0;) {

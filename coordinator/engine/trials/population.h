@@ -5,6 +5,9 @@
  * and waits there as a pruned trial (engine_promote.c). When none can run, they are
  * ranked: the worst stay pruned, and copies of the best take their places.
  *
+ * A member has the step and value of its newest save. One that is running when its
+ * sweep ends waits too, so the sweep's best trial is always among the members.
+ *
  * A copy starts from its source's stored files. So the source is promoted only after
  * its copies have started, and keeps the files until they have arrived. */
 #ifndef COORDINATOR_ENGINE_TRIALS_POPULATION_H
@@ -19,12 +22,13 @@ struct member_report {
     double value;
 };
 
-/* Exists for copies, and for trials that have arrived at a rung. */
+/* Exists for copies, and for trials that have waited. */
 struct member {
     const struct trial *source; /* NULL: the sampler or a user made it */
     int64_t source_step;
     int64_t rung;              /* at which it last arrived; 0: none */
-    struct member_report last; /* before that arrival */
+    bool has_waited;           /* so it has stored files of its own */
+    struct member_report last; /* of those files, or else of its source's */
 };
 
 struct member_ranking {
@@ -47,13 +51,17 @@ struct member_start member_start_of(const struct attempt *attempt);
 bool member_needs_files(const struct trial *trial);
 /* As promotions_find. */
 void population_promotions(const struct sweep *sweep, struct promotions *out);
-/* A copy may have none of its own yet. NaN: there is none at all. */
-struct member_report member_last_report(const struct trial *trial);
-/* Records an arrival, and turns the end into a pause or into the trial's finish. */
+/* Whether the report is on its curve, or is that of the files that it was given. */
+bool member_has_report(const struct trial *trial, struct member_report report);
+/* Records that it waits, and turns the end into a pause or into the trial's finish. */
 void population_see_end(struct engine *engine,
                         struct attempt *attempt,
                         struct rec_ended *ended,
                         struct effects *effects);
+/* After that: replaces a result that is the last report by that of the newest save. */
+void population_set_result(const struct attempt *attempt, struct rec_ended *ended);
+/* Why a population that has nothing left to train has failed; nullptr: it has not. */
+char *population_failure(const struct sweep *sweep) MUST_USE;
 /* Appends the changes from its first ancestor on, as `stop.schedule` takes them. */
 void member_print_schedule(const struct trial *trial, struct strbuf *out);
 
@@ -73,6 +81,8 @@ void population_reconcile(struct engine *engine,
 
 enum err_code
 apply_population(struct engine *engine, const struct record *record, struct err *err);
+/* Waiting members can win only after the sweep's end, and unless one has finished. */
+void apply_population_winner(struct sweep *sweep);
 enum err_code apply_copy(struct trial *copy, uint32_t source, struct err *err);
 
 #endif

@@ -90,7 +90,7 @@ static void choose_sources(const struct sweep *sweep,
                            struct member_ranking *ranking)
 {
     AUTO_FREE double *x = mem_alloc_array(sweep->spec->space->len, sizeof *x);
-    AUTO_VEC VEC(size_t) places = { 0 };
+    AUTO_VEC VEC(size_t) places = {};
     for (size_t i = 0; i < ranking->kept && i < most; i++) {
         /* One that was stopped late may have no step left for a copy. */
         const struct trial *trial = ranking->members.ptr[i];
@@ -123,13 +123,13 @@ select_members(const struct sweep *sweep, size_t usable, struct member_ranking *
         vec_push(&ranking->sources, best);
         return;
     }
-    size -= (uint32_t)min_u64(sweep->counts[TRIAL_FINISHED], size - 1);
+    size -= (uint32_t)MIN_OF(sweep->counts[TRIAL_FINISHED], size - 1);
     uint32_t quarter = population_quarter(size);
-    ranking->kept = min_u64(usable, size - quarter);
+    ranking->kept = MIN_OF(usable, size - quarter);
     if (sweep->trials.len + size <= TRIALS_MAX) {
         choose_sources(sweep, size - ranking->kept, quarter > 0 ? quarter : 1, ranking);
     }
-    ranking->kept = min_u64(ranking->kept, usable);
+    ranking->kept = MIN_OF(ranking->kept, usable);
 }
 
 struct member_ranking population_rank(const struct sweep *sweep)

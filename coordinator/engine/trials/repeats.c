@@ -14,6 +14,7 @@
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "core/seed_tags.h"
+#include "core/spec/spec_continue.h"
 
 /* ---- the runs of a trial ---- */
 
@@ -169,11 +170,12 @@ static uint32_t
 lacks(const struct trial *trial, uint32_t total, const struct run_summary *runs)
 {
     const struct repeat_rules *rules = &trial->sweep->spec->repeats;
-    if (total >= rules->most || trial->number >= RUNS_TRIALS_MAX
+    uint32_t most = spec_trial_runs(trial->sweep->spec, trial->number);
+    if (total >= most || trial->number >= RUNS_TRIALS_MAX
         || clearly_better(trial, runs) != NULL) {
         return 0;
     }
-    uint32_t left = rules->most - total;
+    uint32_t left = most - total;
     return rules->clear && total > 0 && left > total ? total : left;
 }
 
@@ -183,7 +185,7 @@ static void print_why(const struct trial *trial,
                       const struct run_summary *runs,
                       struct strbuf *out)
 {
-    uint32_t most = trial->sweep->spec->repeats.most;
+    uint32_t most = spec_trial_runs(trial->sweep->spec, trial->number);
     const struct trial *best = total < most ? clearly_better(trial, runs) : NULL;
     if (best != NULL) {
         strbuf_addf(out, "%u of %u runs: clearly worse than trial %u", total, most,
@@ -250,7 +252,7 @@ static void conclude(struct engine *engine,
     } else if (!had_ended && (cut_short || tale->runs.len == 0)) {
         to->state = TRIAL_CANCELLED;
         strbuf_addf(&why, "ended after %u of %u runs", tale->runs.len,
-                    trial->sweep->spec->repeats.most);
+                    spec_trial_runs(trial->sweep->spec, trial->number));
     } else {
         to->state = TRIAL_FINISHED;
         to->runs = tale->runs;
@@ -271,6 +273,7 @@ static void conclude(struct engine *engine,
     tag_removed_runs(engine, trial, trial->sweep->spec, effects);
     record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
     engine_emit(engine, effects, &record);
+    validation_review(engine, trial, effects);
     /* An unfinished trial's files stay for a retry. Later runs add no files, and must
      * not delete any: the trial that now ranks higher may have lost its own. */
     if (to->state == TRIAL_FINISHED && !had_ended) {
@@ -343,7 +346,8 @@ static uint32_t missing_runs(const struct trial *trial,
     }
     uint32_t missing = 0;
     bool has_new_seed = false;
-    for (uint32_t i = 1; i <= spec->repeats.most; i++) {
+    uint32_t most = spec_trial_runs(spec, trial->number);
+    for (uint32_t i = 1; i <= most; i++) {
         uint32_t seed = seed_in_file(trial, spec, i);
         missing += !trial_has_seed(trial, seed);
         has_new_seed |= !file_has_seed(trial, was, seed);
@@ -351,7 +355,7 @@ static uint32_t missing_runs(const struct trial *trial,
     if (missing == 0 || !trial_is_allowed(trial, spec)) {
         return 0;
     }
-    if (missing == spec->repeats.most) {
+    if (missing == most) {
         return missing; /* no run is left to judge it by */
     }
     const struct run_summary runs = tell(trial).runs;
@@ -438,7 +442,8 @@ void engine_drop_removed_seeds(struct engine *engine,
                                const struct sweep *sweep,
                                struct effects *effects)
 {
-    if (sweep->rules >= 9 || sweep->matrix == NULL || sweep->misfit) {
+    if (rules_drop_removed_seeds(sweep->rules) || sweep->matrix == NULL
+        || sweep->misfit) {
         return;
     }
     for (size_t i = 0; i < sweep->trials.len; i++) {

@@ -94,7 +94,7 @@ void keep_rank(struct trial *trial)
     vec_reset(&sweep->left);
     if (!trial_ranks(trial)
         || (trial->state == TRIAL_PRUNED
-            && sweep->rules == 0)) { /* has lost its files */
+            && !rules_keep_files_of_pruned(sweep->rules))) {
         return;
     }
     if (sweep->spec->more_len > 0) {
@@ -175,7 +175,7 @@ bool rule_ranks_files(const struct artifact_rule *rule)
     return rule->keep == KEEP_BEST && strcmp(rule->path, OUTPUTS_PATTERN) != 0;
 }
 
-static void drop(const struct keeping *keeping, const struct trial *trial)
+static void drop_run(const struct keeping *keeping, const struct trial *trial)
 {
     const struct artifact_rule *rule = keeping->rule;
     bool best = rule->keep == KEEP_BEST;
@@ -197,6 +197,18 @@ static void drop(const struct keeping *keeping, const struct trial *trial)
         record.as.artifacts_dropped.successor = trial->sweep->best->run_key;
     }
     engine_emit(keeping->engine, keeping->effects, &record);
+}
+
+/* A ranked rule applies to all seeds. Those of a single command have no rivals. */
+static void drop(const struct keeping *keeping, const struct trial *trial)
+{
+    bool takes_repeats = rule_ranks_files(keeping->rule) && !trial->sweep->spec->once;
+    drop_run(keeping, trial);
+    for (uint32_t i = 1; takes_repeats && i < trial_run_count(trial); i++) {
+        if (trial_run_at(trial, i)->state == TRIAL_FINISHED) {
+            drop_run(keeping, trial_run_at(trial, i));
+        }
+    }
 }
 
 /* Because this trial has ended: its own, or those of the one that it pushed out. */
@@ -264,22 +276,41 @@ struct artifact_rule keep_rule_at(const struct sweep *sweep, size_t i)
     struct artifact_rule rule = spec->artifacts[i];
     /* `model` keeps no less than `keep_files`: confirming may change the winner. */
     if (rule.implied && keeps_work_files(sweep_newest(sweep)) && !spec->once
-        && sweep->rules >= 5 && spec->outputs_len == 0
+        && rules_keep_models_of_runners_up(sweep->rules) && spec->outputs_len == 0
         && rule.keep_len < spec->keep_files.best) {
         rule.keep_len = spec->keep_files.best;
     }
     return rule;
 }
 
-/* `model` must not take away the files that each seed of a single command keeps. */
+static bool
+is_among(struct trial *const *list, size_t len, size_t most, const struct trial *trial)
+{
+    for (size_t i = 0; i < len && i < most; i++) {
+        if (list[i] == trial) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A finished seed keeps what its trial keeps, or may still keep. `model` must not take
+ * away the files that each seed of a single command has. */
 static bool repeat_keeps_files(const struct trial *run,
                                const struct artifact_rule *rule)
 {
     const struct sweep *sweep = run->sweep;
-    return run->of != NULL
-           && (trial_model_run(run->of) == run
-               || (rule->implied && sweep->spec->once
-                   && keeps_work_files(sweep_newest(sweep))));
+    if (run->of == nullptr) {
+        return false;
+    }
+    size_t len = 0;
+    AUTO_FREE struct trial **best = keep_best_now(sweep, &len);
+    return trial_model_run(run->of) == run
+           || (rule->implied && sweep->spec->once
+               && keeps_work_files(sweep_newest(sweep)))
+           || (run->state == TRIAL_FINISHED && rule_ranks_files(rule)
+               && (trial_awaits_runs(run->of)
+                   || is_among(best, len, rule->keep_len, run->of)));
 }
 
 void keep_decide(struct engine *engine,
@@ -313,17 +344,6 @@ struct trial **keep_best_now(const struct sweep *sweep, size_t *len_out)
     *len_out = pareto ? sweep->pareto.len : sweep->leaders.len;
     return mem_dup(pareto ? sweep->pareto.ptr : sweep->leaders.ptr,
                    *len_out * sizeof(struct trial *));
-}
-
-static bool
-is_among(struct trial *const *list, size_t len, size_t most, const struct trial *trial)
-{
-    for (size_t i = 0; i < len && i < most; i++) {
-        if (list[i] == trial) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void keep_decide_again(struct engine *engine,

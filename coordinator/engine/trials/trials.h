@@ -62,7 +62,7 @@ enum err_code engine_extend_space(struct engine *engine,
                                   struct sweep *sweep,
                                   const json_t *params,
                                   struct effects *effects,
-                                  struct err *err) MUST_USE;
+                                  struct err *err);
 
 /* `given`, which was parsed from `input`, extended by the parameters that the open
  * space has gained. NULL if there are none; otherwise the caller destroys it. */
@@ -261,8 +261,8 @@ void engine_run_again(struct engine *engine,
 bool sweep_lacks_runs(const struct sweep *sweep,
                       const struct sweep_spec *was,
                       const struct sweep_spec *spec);
-/* Corrects the results of a cell that still include seeds which were removed before
- * SWEEP_RULES 9. */
+/* Corrects the results of a cell that still include seeds which were removed; see
+ * rules_drop_removed_seeds. */
 void engine_drop_removed_seeds(struct engine *engine,
                                const struct sweep *sweep,
                                struct effects *effects);
@@ -280,7 +280,6 @@ void engine_tag_moved_seed(struct engine *engine,
                            const struct trial *run,
                            struct effects *effects);
 /* Refuses a next file that would give a trial more than RUNS_MAX runs. */
-MUST_USE
 enum err_code sweep_check_seeds(const struct sweep *sweep,
                                 const struct sweep_spec *spec,
                                 struct err *err);
@@ -312,14 +311,12 @@ void engine_on_confirm(struct engine *engine,
 /* ---- apply_runs.c: for the files that apply records ---- */
 
 /* REC_TRIAL_CREATED of a further run. */
-MUST_USE
 enum err_code apply_run_created(const struct sweep *sweep,
                                 const struct record *record,
                                 struct err *err);
 /* An attempt of the trial has ended with a value. */
 void apply_own_run_over(struct trial *trial);
 /* The REC_TRIAL_STATE with the combined result of all runs. */
-MUST_USE
 enum err_code
 apply_runs_over(struct trial *trial, const struct rec_trial_state *to, struct err *err);
 
@@ -391,6 +388,13 @@ void keep_forward_warnings(struct engine *engine,
                            const struct rec_notes *notes,
                            struct effects *effects);
 
+/* ---- validation.c: excludes trials that ended before their first validation. */
+
+/* Call it after the record of a result, before files are dropped because of it. */
+void validation_review(struct engine *engine,
+                       const struct trial *trial,
+                       struct effects *effects);
+
 /* ---- interruption.c */
 
 /* Before the judged end is recorded. `cause` is that of the agent's report. */
@@ -401,31 +405,5 @@ void interruption_report(const struct engine *engine,
                          struct effects *effects);
 /* A lost attempt continues after all. */
 void interruption_report_return(const struct attempt *attempt, struct effects *effects);
-
-/* ---- continuation.c: whether an attempt continues its trial's curve. */
-
-/* For msg_assign. */
-int64_t continuation_gap_step(const struct trial *trial);
-/* Before these points of the live attempt are recorded. */
-void continuation_see_points(struct engine *engine,
-                             const struct attempt *attempt,
-                             const struct rec_points *points,
-                             struct effects *effects);
-/* Before its end is judged. */
-void continuation_see_end(struct engine *engine,
-                          const struct attempt *attempt,
-                          const struct rec_ended *ended,
-                          struct effects *effects);
-/* The i-th gathered result so far, over all attempts that the live one continues. */
-bool attempt_result(const struct attempt *attempt,
-                    size_t i,
-                    double *value_out,
-                    int64_t *step_out);
-/* An attempt that would give its trial a value counts as lost if missing reports could
- * change the winner. Other gaps add a warning. */
-void judge_gap(const struct attempt *attempt,
-               struct rec_ended *ended,
-               struct strbuf *cause,
-               struct strbuf *warning);
 
 #endif

@@ -29,8 +29,8 @@ void judge_whole_job(const struct engine *engine,
 {
     const struct sweep *sweep = attempt->trial->sweep;
     bool saved = ended->advanced || ended->checkpoint_changed;
-    if (sweep->rules < 5 || ended->end != END_PREEMPTED || !ended->whole_job
-        || !ended->counts || saved || has_agent_outside_jobs(engine, attempt)) {
+    if (ended->end != END_PREEMPTED || !ended->whole_job || !ended->counts || saved
+        || has_agent_outside_jobs(engine, attempt)) {
         return;
     }
     ended->end = END_TIMEOUT;

@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the search space from `hydra.sweeper.params` and the command line's overrides."""
+"""Reads the search space from `hydra.sweeper.params` and the command line's overrides.
+
+`winnow convert` uses this module too, through winnow/_probe/hydra_overrides.py.
+"""
 from __future__ import annotations
 
 import contextlib
 import dataclasses
 import logging
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from hydra.core.override_parser.overrides_parser import OverridesParser
@@ -28,14 +31,19 @@ class Space:
     groups: list[str]  # the parameters that select an option of a config group
 
 
-def _param_overrides(params: dict[str, Any], prefix: str = "") -> Iterator[str]:
+def _warn_of_list(key: str) -> None:
+    log.warning(f"hydra.sweeper.params.{key} is a YAML list, which Hydra passes as one fixed "
+                "value; write choice(…) to search its items")
+
+
+def param_overrides(params: dict[str, Any], on_list: Callable[[str], None],
+                    prefix: str = "") -> Iterator[str]:
     for key, value in params.items():
         if isinstance(value, dict) and value:
-            yield from _param_overrides(value, f"{prefix}{key}.")
+            yield from param_overrides(value, on_list, f"{prefix}{key}.")
             continue
         if isinstance(value, list):
-            log.warning(f"hydra.sweeper.params.{prefix}{key} is a YAML list, which Hydra passes "
-                        "as one fixed value; write choice(…) to search its items")
+            on_list(f"{prefix}{key}")
         yield f"{prefix}{key}={_values.value_text(value)}"
 
 
@@ -51,7 +59,7 @@ def _choice_text(choice: Any) -> str:
     return str(QuotedString(text, Quote.single).with_quotes())
 
 
-def _search_space_override(key: str, entry: Any) -> str:
+def search_space_override(key: str, entry: Any) -> str:
     """Converts an entry of the Optuna sweeper's older format."""
     try:
         if entry["type"] == "categorical":
@@ -71,6 +79,12 @@ def _search_space_override(key: str, entry: Any) -> str:
     return f"{key}={kind}(interval({bounds}))"
 
 
+def sweep_items(override: Any) -> list[Any]:
+    """Not shuffled, so that the same command gives the same sweep."""
+    sweep = override.value()
+    return list(sweep.list if hasattr(sweep, "list") else override.sweep_iterator())
+
+
 def _parameter(override: Any, grid: bool) -> dict[str, Any]:
     sweep = override.value()
     is_log = "log" in getattr(sweep, "tags", ())
@@ -81,8 +95,7 @@ def _parameter(override: Any, grid: bool) -> dict[str, Any]:
     if override.is_range_sweep():
         # The Optuna sweeper includes the end, unless it has to enumerate the range.
         return _values.steps(sweep.start, sweep.stop, sweep.step, not (grid or sweep.shuffle))
-    # Not shuffled, so that the same command gives the same sweep.
-    items = list(sweep.list if hasattr(sweep, "list") else override.sweep_iterator())
+    items = sweep_items(override)
     parameter = _values.choices((item, Transformer.str(item)) for item in items)
     if len(parameter["choice"]) < len(items):
         log.warning(f"{override.input_line}: equal values count as one; to run each point several "
@@ -90,7 +103,7 @@ def _parameter(override: Any, grid: bool) -> dict[str, Any]:
     return parameter
 
 
-def _target(override: Any) -> str:
+def target(override: Any) -> str:
     return str(override.get_key_element()).lstrip("+~")
 
 
@@ -100,7 +113,7 @@ def _effective(overrides: list[Any]) -> list[Any]:
     for override in overrides:
         key = override.get_key_element()
         kept = {other: earlier for other, earlier in kept.items() if other == key
-                or not (earlier.is_sweep_override() and _target(earlier) == _target(override))}
+                or not (earlier.is_sweep_override() and target(earlier) == target(override))}
         kept[key] = override
     return list(kept.values())
 
@@ -115,15 +128,15 @@ def _unique_name(key: str, taken: set[str]) -> str:
 
 
 def read_space(loader: Any, settings: Settings, arguments: list[str], grid: bool) -> Space:
-    lines = [_search_space_override(*entry) for entry in (settings.search_space or {}).items()]
-    lines += [*_param_overrides(settings.params or {}), *arguments]
+    lines = [search_space_override(*entry) for entry in (settings.search_space or {}).items()]
+    lines += [*param_overrides(settings.params or {}, _warn_of_list), *arguments]
     space = Space({}, [], [])
     variables: set[str] = set()
     for override in _effective(OverridesParser.create(loader).parse_overrides(lines)):
         if not override.is_sweep_override():
             space.template.append(override.input_line)
             continue
-        name = _unique_name(_target(override), variables)
+        name = _unique_name(target(override), variables)
         try:
             if override.is_hydra_override():
                 raise SettingsError("it is a setting of Hydra itself")

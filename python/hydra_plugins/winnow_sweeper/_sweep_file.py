@@ -126,7 +126,8 @@ def _parallel(settings: Settings) -> int | None:
     if settings.n_jobs is not None and settings.n_jobs < 1 and settings.n_jobs != -1:
         raise SettingsError(f"hydra.sweeper.n_jobs is {settings.n_jobs}; expected at least 1, or "
                             "-1 for no limit")
-    return None if settings.n_jobs == -1 else settings.n_jobs
+    # As in a multirun, trials share the directory, so they overlap only on request.
+    return None if settings.n_jobs == -1 else settings.n_jobs or 1
 
 
 def _check_extra_keys(settings: Settings, parameters: dict[str, Any]) -> None:
@@ -216,7 +217,7 @@ def run_options(settings: Settings) -> list[str]:
             raise SettingsError(f"hydra.sweeper.options has {option}; use hydra.sweeper.{key}")
     words = [] if settings.home is None else [f"--home={settings.home}"]
     has_pool = settings.pool is not None or "--pool" in names
-    if _parallel(settings) and not has_pool and "--slots" not in names:
+    if settings.n_jobs and _parallel(settings) and not has_pool and "--slots" not in names:
         words.append(f"--slots={settings.n_jobs}")
     return words + options
 

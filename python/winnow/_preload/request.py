@@ -16,7 +16,8 @@ else:
 
 # The agent gives these another value in each trial. A difference in any other variable needs
 # another waiting process.
-TRIAL_VARIABLES = ("WINNOW_", "MLFLOW_RUN_ID", "MLFLOW_TRACKING_TOKEN", "WANDB_", "PWD")
+TRIAL_VARIABLES = ("WINNOW_", "MLFLOW_RUN_ID", "MLFLOW_TRACKING_TOKEN", "WANDB_", "PWD",
+                   "MASTER_PORT", "PET_MASTER_PORT")
 LIBRARY_DIRECTORIES = {"site-packages", "dist-packages"}
 
 

@@ -12,6 +12,9 @@ from typing import Any, Iterator
 
 from .source import Source, argument, dotted, entries, string
 
+# With NaN, so that a diverged trial does not keep its last finite value.
+NUMBER = r"[-+]?(?:\d*\.?\d+(?:[eE][-+]?\d+)?|(?i:nan|inf))"
+
 
 def template(node: Any) -> str:
     """`val_{key}` for f"val_{key}" and for "val_" + key."""
@@ -68,11 +71,11 @@ def describe_metrics(source: Source) -> dict[str, Any]:
     for call in source.calls("print|info"):  # f"Evaluation over {n} episodes: {reward}"
         if match := re.fullmatch(r"(?i)((?:eval|valid|test)[\w :=,{}.]{0,80}[:=] *){(\w{1,30})}",
                                  template(argument(call, "", 0))):
-            pattern = re.sub("{.*?}", r"\\S+", match[1]) + f"(?<{match[2]}>-?[0-9.]+)"
+            pattern = re.sub("{.*?}", r"\\S+", match[1]) + f"(?<{match[2]}>{NUMBER})"
             implied.append({"name": match[2], "meaning": match[2], "pattern": pattern})
     prints_accuracy = re.search(r"""(?i)(print|info)\(f?["'][^"'\n]*acc|output_dict""", source.text)
     if source.calls("classification_report") and not prints_accuracy:  # it has two digits
         implied.append({"name": "accuracy", "meaning": "accuracy",
-                        "pattern": "^ +accuracy +(?<accuracy>[0-9.]+)"})
+                        "pattern": f"^ +accuracy +(?<accuracy>{NUMBER})"})
     return {"library_metrics": list(xgboost_metric(source)), "staged_metrics": staged,
             "implied_metrics": implied}

@@ -11,6 +11,7 @@ import importlib
 import os
 import re
 import sys
+import time
 from typing import Any, Callable, Dict, Set, Tuple
 
 DIRECTORY = os.path.dirname(__file__)
@@ -18,6 +19,10 @@ START = os.path.join(os.getcwd(), "")
 FILES_MAX = 100_000
 written_first: Dict[str, bool] = {}
 recorded: Set[str] = set()
+PAUSES_MAX = 100
+FILE_CLOCK_TICK_S = 0.012
+read_back: Set[str] = set()  # directories, since the last new file
+pauses = 0
 printed = ""  # the end of the output
 real_parse = argparse.ArgumentParser.parse_known_args
 
@@ -57,21 +62,45 @@ def remembering(write: Callable[[str], int]) -> Callable[[str], int]:
     return remember
 
 
+def last_line() -> str:
+    return next((line.strip() for line in reversed(printed.splitlines())
+                 if re.search(r"\d", line)), "")
+
+
+def record_read_back(path: str) -> None:
+    """The pause gives the files that are written afterwards a later time than the event's."""
+    global pauses
+    if os.path.dirname(path) not in read_back:
+        read_back.add(os.path.dirname(path))
+        record(f"fetched {time.time_ns()}\t{os.path.realpath(path)}\t{last_line()}")
+        pauses += 1
+        time.sleep(FILE_CLOCK_TICK_S if pauses <= PAUSES_MAX else 0)
+
+
 def record_access(path: Any, writes: bool) -> None:
     """A program does not resume from a file that it reads only after replacing it."""
     if isinstance(path, (str, os.PathLike)) and len(written_first) < FILES_MAX:
         name = os.path.normpath(path)
         if written_first.setdefault(name, writes) and not writes:
             record(f"reloaded {name}")
+            record_read_back(name)
+        elif writes:
+            read_back.clear()
 
 
 def record_save(path: Any) -> None:
     """The last line with a number places the save in the output, however fast the program is.
     Names that differ only in numbers, such as those of epochs, count as one file."""
     record_access(path, writes=True)
-    lines = [line.strip() for line in printed.splitlines() if re.search(r"\d", line)]
-    if lines and isinstance(path, (str, os.PathLike)) and "__pycache__" not in str(path):
-        record("saved " + re.sub(r"[\d\s]+", "#", str(path)) + " " + lines[-1])
+    line = last_line()
+    if line and isinstance(path, (str, os.PathLike)) and "__pycache__" not in str(path):
+        record("saved " + re.sub(r"[\d\s]+", "#", str(path)) + " " + line)
+
+
+def record_rename(old: str, new: str) -> None:
+    """A download often gets its name when it is complete."""
+    if written_first.get(os.path.normpath(old)):
+        record_access(new, writes=True)
 
 
 def record_import(file: str) -> None:
@@ -85,6 +114,8 @@ def audit(event: str, args: Tuple[Any, ...]) -> None:
         record_save(args[0])
     elif event == "open":
         record_access(args[0], writes=False)
+    elif event == "os.rename" and not os.path.exists(args[1]):
+        record_rename(os.fsdecode(args[0]), os.fsdecode(args[1]))
     # It refuses a link without a system call that would show the attempt.
     elif event == "shutil.rmtree":
         path = os.path.abspath(os.fsdecode(args[0]))

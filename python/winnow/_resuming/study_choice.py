@@ -6,6 +6,8 @@ of its own, NAME-function-N. A loop over datasets then finds all its studies aga
 """
 from __future__ import annotations
 
+import contextlib
+import os
 import re
 import sys
 from collections.abc import Mapping
@@ -44,10 +46,22 @@ def _has_ended(study: Study) -> bool:
     return False
 
 
+def _user_continues(name: str, difference: str) -> bool:
+    """Whether to keep the results of another function. Without a terminal, the call must say."""
+    problem = f"the study '{name}' has results of {difference}"
+    if sys.stdin is not None and sys.stdin.isatty() and os.isatty(2):
+        print(f"winnow: {problem}\nContinue it and keep its results, or start a new study? [c/N] ",
+              end="", file=sys.stderr, flush=True)
+        if answer := sys.stdin.readline():
+            return answer.strip().lower() in ("c", "continue")
+    raise WinnowError(f"{problem}; pass check_function=False to keep them, or new=True to start "
+                      "over")
+
+
 def open_study(function: Objective, space: Space | None, arguments: Mapping[str, Any],
                check_function: bool) -> Study:
     """Opens the study with results of this function, or else the newest. If that could only
-    return another function's result, starts the next one."""
+    return another function's result, starts the next one, and if it would mix results, asks."""
     where = where_options(arguments.get("home"), arguments.get("connect"), arguments.get("key"))
     name = str(arguments.get("name", NAME_DEFAULT))
     ids = _stored_ids(name, where) if where and not arguments.get("new") else {}
@@ -66,12 +80,18 @@ def open_study(function: Objective, space: Space | None, arguments: Mapping[str,
         print(f"winnow: the finished study '{chosen}' had other arguments, so a new one starts; "
               "pass name= to keep each resumable", file=sys.stderr)
     difference = FunctionCheck(study, function).only_other_results() if check_function else None
-    if difference is None or not _has_ended(study):
+    if difference is None:
         return study
-    study.close()
+    with contextlib.ExitStack() as stack:
+        stack.callback(study.close)
+        has_ended = _has_ended(study)
+        if not has_ended and _user_continues(chosen, difference):
+            stack.pop_all()
+            return study
     number = 2
     while (unused := f"{name}{SUFFIX}{number}") in ids:
         number += 1
-    print(f"winnow: starting the study '{unused}', because the finished study '{chosen}' has "
-          f"results of {difference}", file=sys.stderr)
+    if has_ended:
+        print(f"winnow: starting the study '{unused}', because the finished study '{chosen}' has "
+              f"results of {difference}", file=sys.stderr)
     return Study(declared, name=unused, **others)

@@ -2,8 +2,6 @@
 """Assigns GPUs to worker processes."""
 from __future__ import annotations
 
-import math
-
 from winnow._program import run
 from winnow._warn import warn
 
@@ -12,7 +10,7 @@ def worker_environments(gpus: float, jobs: int) -> list[dict[str, str]]:
     """The variables of up to `jobs` workers that need `gpus` each."""
     if not gpus:
         return [{}] * jobs
-    lines = run(["gpu-slots", str(math.ceil(gpus))])[0].splitlines()
+    lines = run(["gpu-slots", str(gpus)])[0].splitlines()
     slots = [dict(entry.split("=", 1) for entry in line.split("\0") if entry) for line in lines]
     if not slots:
         warn(f"run.resources.gpus is {gpus:g}, but this machine has too few GPUs; none is assigned")

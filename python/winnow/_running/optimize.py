@@ -289,7 +289,7 @@ def minimize(function: Objective, space: Space | None = None, trials: int | None
         timeout: Start no trial after this many seconds.
         catch: One or several exception types that fail only the trial. Others end the search.
         progress: Show the progress. By default, terminals and notebooks do.
-        check_function: Warn, or start another study, if the stored results are of another function.
+        check_function: Ask, or start another study, if the stored results are of another function.
     """
     return _search(**locals())
 

@@ -145,11 +145,6 @@ class OptimizeCall:
                 not self._options.forces_threads and (names := self._call.known_conflicts())):
             self._explain_conflicts(names)
             self._is_sequential = True
-        requests_gpus = any(key.startswith("run.resources") for key in self._options.settings)
-        if self._options.pool is None and self._place is not Place.DRIVER and (
-                not requests_gpus and os.path.exists("/dev/nvidia0")):
-            self._driver.warn_once("gpus", "trials get no GPU unless you pass --slots 1, or "
-                                   "request one with --set run.resources.gpus=1")
         _compile_package()
 
     def _remaining(self) -> int | None:
@@ -567,7 +562,8 @@ class OptimizeCall:
                     words.append("--quiet")
                 sweep = stack.enter_context(SweepDriver(
                     files.path("sweep.yaml"), words + options.run_words, options.home,
-                    {"WINNOW_SHARES_TERMINAL": "1"} if in_driver else {}, subprocess.DEVNULL))
+                    {"WINNOW_SHARES_TERMINAL": "1", "WINNOW_OPTUNA_SCRIPT": ""} if in_driver
+                    else {"WINNOW_OPTUNA_SCRIPT": self._driver.argv[0]}, subprocess.DEVNULL))
             except WinnowError as error:
                 if not files.has("launched"):  # The next run may correct the options.
                     self._record["sweeps"].pop()

@@ -27,7 +27,7 @@ class Supervisor:
         os.unlink(path)
         tempfile.tempdir = None  # The script may still set TMPDIR.
         self._running: list[tuple[str, dict[str, Any]]] = []
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._was_signalled = False
         self.crashed: SweepDirectory | None = None  # the sweep, in a restarted driver
 
@@ -39,13 +39,18 @@ class Supervisor:
     @contextlib.contextmanager
     def running(self, files: SweepDirectory, entry: dict[str, Any]) -> Iterator[None]:
         """`entry` becomes the trial's result if this process dies."""
-        self._running.append((files.directory, entry))
+        with self._lock:
+            self._running.append((files.directory, entry))
         self._write_note()
         try:
             yield
         finally:
-            self._running.remove((files.directory, entry))
-            self._write_note()
+            self.forget(entry)
+
+    def forget(self, entry: dict[str, Any]) -> None:
+        with self._lock:
+            self._running = [one for one in self._running if one[1] is not entry]
+        self._write_note()
 
     def _wait(self, pid: int) -> int:
         while (ended := os.waitpid(pid, os.WNOHANG))[0] == 0:

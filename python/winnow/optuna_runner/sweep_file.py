@@ -14,7 +14,7 @@ import sys
 import weakref
 from typing import Any
 
-from winnow._optuna_import import write_study
+from winnow._optuna_import import named_constraints, write_study
 from winnow.optuna_runner.script import Refused
 from winnow.optuna_runner.state import ORIGIN, all_trials
 
@@ -107,6 +107,8 @@ class Options:
         self.can_delegate = not separating
         if "run.resources.gpus" in self.settings:
             separating.append("--set run.resources.gpus")
+        elif given.get("--gpus"):
+            separating.append("--gpus")
         self.uses_driver = not separating and self.is_sequential(n_jobs=1)
         if self.forces_threads and not (self.is_default and self.uses_driver):
             raise Refused("--threads runs the script's n_jobs trials in its own process, so it "
@@ -191,9 +193,9 @@ def constraints_function(study: Any) -> Any:
 
 def worst_constraint(trial: Any) -> float | None:
     """The sweep has one constraint, because their number is unknown until a trial has ended.
-    Optuna 5's set_constraint stores each under its own name. None: the trial has none."""
+    None: the trial has none."""
     attrs = trial.system_attrs
-    values = [value for key, value in attrs.items() if key.startswith("constraints:")]
+    values = list(named_constraints(trial).values())
     if "constraints" in attrs:
         values += [math.inf] if attrs["constraints"] is None else list(attrs["constraints"]) or [0]
     return float(max(values)) if values else None

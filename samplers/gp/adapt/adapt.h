@@ -10,8 +10,6 @@
 #include "core/spec/space.h"
 #include "samplers/open/inferred.h"
 
-/* The SWEEP_RULES since which `auto` and `gp` adapt. */
-#define ADAPT_RULES 11u
 /* Later results no longer change what was learnt. */
 #define ADAPT_RESULTS_MAX 100u
 
@@ -19,7 +17,6 @@
 
 /* Calls `suggest` with the learnt scales and durations, and with diverged trials as
  * failed ones. */
-MUST_USE
 enum err_code adapted_suggest(suggest_fn suggest,
                               const struct suggest_request *request,
                               double *x_out,

@@ -70,7 +70,7 @@ find_limit(const struct space *space, const struct history *history, size_t rows
     if (len < RESULTS_MIN || history->width != history->dims) {
         return HUGE_VAL;
     }
-    sort_doubles(losses, min_u64(len, FIRST_RESULTS));
+    sort_doubles(losses, MIN_OF(len, FIRST_RESULTS));
     double second_of_first = losses[1];
     sort_doubles(losses, len);
     double limit = find_gap(losses, len, second_of_first);

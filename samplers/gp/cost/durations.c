@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "core/spec/fidelity.h"
 #include "core/spec/logscale.h"
 #include "samplers/gp/gp.h"
@@ -59,8 +60,7 @@ static size_t terms_in(const struct layout *layout, size_t d)
     size_t items = layout->space->params[layout->axis_of[d]].items_len;
     return d >= PARAMS_WITH_TERMS ? 0
            : d < layout->numbers  ? 2
-           : items < ITEMS_MAX    ? items
-                                  : ITEMS_MAX;
+                                  : MIN_OF(items, ITEMS_MAX);
 }
 
 static void set_priors(struct duration_model *model)

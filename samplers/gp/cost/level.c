@@ -2,6 +2,7 @@
 /* level.c – follows the schedule of a fidelity, by trials or by time. */
 #include "samplers/gp/cost/cost.h"
 
+#include "base/minmax.h"
 #include "core/spec/fidelity.h"
 #include "core/spec/logscale.h"
 
@@ -52,7 +53,7 @@ uint32_t level_choose(const struct suggest_request *request, size_t i)
         request->budget_trials > 0
             ? fidelity_level_by_trials(request->progress.begun, request->budget_trials)
             : 0;
-    return by_time > by_trials ? by_time : by_trials;
+    return MAX_OF(by_time, by_trials);
 }
 
 struct space level_pin(const struct space *space, size_t i, double value)

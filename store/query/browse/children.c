@@ -73,8 +73,17 @@ bool row_show_first_run(struct store_reader *reader, json_t *row, uint64_t run)
     }
     AUTO_FREE char *name = mem_printf("%s.1", json_text(row, "name"));
     json_put_str(row, "name", name);
-    if (json_flag(row, "repeat_failed")) {
-        json_put_str(row, "status", "FAILED");
+    /* The trial runs as long as any of its repeats does. */
+    uint64_t end_ms = strcmp(json_text(row, "status"), "RUNNING") == 0
+                          ? stmt_u64(stmt_of(&reader->db, SQL_FIRST_RUN_END, run))
+                          : 0;
+    if (end_ms != 0) {
+        json_put_i64(row, "end_time", (int64_t)end_ms);
+        json_object_del(row, "interrupted");
+    }
+    if (end_ms != 0 || json_flag(row, "repeat_failed")) {
+        json_put_str(row, "status",
+                     json_flag(row, "repeat_failed") ? "FAILED" : "FINISHED");
         json_object_del(row, "state");
     }
     return true;
@@ -100,6 +109,12 @@ static void fill_parents(void *ctx,
             || stmt_u64(stmt_of(db, SQL_CHILD_ANY, run)) == 0) {
             continue;
         }
+        /* The search's overlay has supplied the means of folds that count. */
+        CLEANUP(map_u64_fini)
+        struct map_u64 of_folds = fold_metrics(db, run, search_name(db, metric));
+        if (map_u64_len(&of_folds) > 0) {
+            continue;
+        }
         AUTO_REF struct ref ref = ref_load(self->reader, run);
         AUTO_JSON json_t *json = json_object_with("run_id", ref.run_id.hex);
         const struct tree_row row = { run, ref.kind, .json = json };
@@ -110,12 +125,9 @@ static void fill_parents(void *ctx,
             ref.kind == RUN_SWEEP
                 ? browse_cache_best_trial(self->reader, self->selection, run)
                 : json_object_get(json, "best");
-        const json_t *mean = json_object_get(best, "mean");
         double value = 0;
         if (strcmp(json_text(best, "metric"), metric) == 0
-            && json_f64_value(mean != NULL ? mean : json_object_get(best, "value"),
-                              &value)
-                   == ERR_OK
+            && json_f64_value(json_object_get(best, "value"), &value) == ERR_OK
             && !isnan(value)) {
             column->values[i] = (struct search_value){ .number = value };
         }

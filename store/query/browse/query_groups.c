@@ -12,8 +12,10 @@
 #include <strings.h>
 
 #include "base/base.h"
+#include "core/table/table_text.h"
 #include "store/query/browse/arguments.h"
 #include "store/query/browse/browse.h"
+#include "store/query/logged/logged.h"
 #include "store/query/results/statistics.h"
 #include "store/query/results/table.h"
 
@@ -21,7 +23,9 @@ struct group {
     const struct search_value *value; /* borrowed */
     struct search_value sort_value;   /* its text is borrowed */
     bool descending;
-    size_t runs;
+    size_t rows; /* that match the filter */
+    size_t
+        runs; /* these and their folds, unless they have a logged child in the group */
     size_t index; /* in order of appearance, before sorting */
 };
 
@@ -78,11 +82,48 @@ static size_t find_group(struct known_groups *known,
     return found;
 }
 
+/* A run that matches a filter brings its folds along, so that it has the same weight in
+ * the statistics as without the filter. */
+static struct run_set with_folds(const struct selection *selection,
+                                 const struct run_set *matches)
+{
+    struct run_set all = {};
+    bool is_filtered = selection->search.filter.clauses.len > 0;
+    AUTO_RUN_SET struct run_set scope =
+        is_filtered ? selection_level(selection) : (struct run_set){};
+    for (size_t i = 0; i < matches->runs.len; i++) {
+        vec_push(&all.runs, matches->runs.ptr[i]);
+    }
+    if (is_filtered && matches->runs.len > 0) {
+        struct stmt *row = stmt_of(selection->db, SQL_LOGGED_LINKS, all.runs.ptr[0]);
+        bind_u64(row, all.runs.ptr[all.runs.len - 1]);
+        uint64_t parent = 0;
+        bool has_folds = false;
+        while (stmt_next(row)) {
+            uint64_t child = col_u64(row, 0);
+            if (run_set_has(matches, child) || !run_set_has(&scope, child)) {
+                continue;
+            }
+            if (parent != col_u64(row, 1)) {
+                parent = col_u64(row, 1);
+                has_folds = run_set_has(matches, parent)
+                            && run_has_folds(selection->db, parent);
+            }
+            if (has_folds) {
+                vec_push(&all.runs, child);
+            }
+        }
+    }
+    run_set_seal(&all);
+    return all;
+}
+
 static void find_groups(struct grouping *grouping, const struct filter_key *key)
 {
     const struct selection *selection = grouping->selection;
     struct known_groups known = { .missing = 0 };
-    grouping->runs = selection_runs(selection);
+    AUTO_RUN_SET struct run_set matches = selection_runs(selection);
+    grouping->runs = with_folds(selection, &matches);
     grouping->values =
         inherited_column(selection->db, &selection->search, &grouping->runs, key);
     grouping->group_of = mem_alloc_array(grouping->values.len, sizeof(size_t));
@@ -95,7 +136,8 @@ static void find_groups(struct grouping *grouping, const struct filter_key *key)
             vec_push(&grouping->groups, group);
         }
         grouping->group_of[i] = at;
-        grouping->groups.ptr[at].runs++;
+        grouping->groups.ptr[at].rows +=
+            run_set_has(&matches, grouping->runs.runs.ptr[i]);
     }
     map_str_fini(&known.texts);
     map_u64_fini(&known.numbers);
@@ -114,7 +156,31 @@ static json_t *statistics_json(const struct statistics *stats)
     return json;
 }
 
-static void find_runs_without_result(struct grouping *grouping)
+/* A group of one level of the fidelity keeps its trials. */
+static void leave_out_missed(struct grouping *grouping,
+                             const struct filter_key *key,
+                             uint64_t sweep)
+{
+    struct db *db = grouping->selection->db;
+    AUTO_TRIAL_RANKING struct trial_ranking ranking;
+    if (!trial_ranking_read(db, sweep, &ranking)
+        || (key->entity == FILTER_PARAM
+            && strcmp(key->name, text_or(ranking.spec->fidelity.name, "")) == 0)) {
+        return;
+    }
+    for (size_t i = 0; i < ranking.trials.len; i++) {
+        if (ranking.trials.ptr[i].missed == 0) {
+            continue;
+        }
+        struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, ranking.trials.ptr[i].run);
+        while (stmt_next(row)) {
+            vec_push(&grouping->left_out.runs, col_u64(row, 0));
+        }
+    }
+}
+
+static void find_runs_without_result(struct grouping *grouping,
+                                     const struct filter_key *key)
 {
     const struct run_set *runs = &grouping->runs;
     if (runs->runs.len == 0) {
@@ -128,17 +194,23 @@ static void find_runs_without_result(struct grouping *grouping)
             col_i64(row, 1) != 0 ? &grouping->unfinished : &grouping->left_out;
         vec_push(&set->runs, col_u64(row, 0));
     }
+    row = stmt_of(grouping->selection->db, SQL_SWEEPS_WITH_LIMITS, runs->runs.ptr[0]);
+    bind_u64(row, runs->runs.ptr[runs->runs.len - 1]);
+    while (stmt_next(row)) {
+        leave_out_missed(grouping, key, col_u64(row, 0));
+    }
     run_set_seal(&grouping->unfinished);
     run_set_seal(&grouping->left_out);
 }
 
-/* Marks the logged runs whose metric only summarizes that of a child in their group. */
+/* Marks the logged runs whose metric only summarizes that of a child in their group.
+ * Without a column, those that have a child there. */
 static bool *find_summaries(const struct grouping *grouping,
                             const struct search_column *column)
 {
     const struct run_set *runs = &grouping->runs;
     bool *marks = mem_alloc_array(runs->runs.len, sizeof *marks);
-    if (column->len == 0) {
+    if (runs->runs.len == 0) {
         return marks;
     }
     struct stmt *row =
@@ -148,11 +220,20 @@ static bool *find_summaries(const struct grouping *grouping,
         size_t child = run_set_find(runs, col_u64(row, 0));
         size_t parent = run_set_find(runs, col_u64(row, 1));
         if (child != RUN_SET_ABSENT && parent != RUN_SET_ABSENT) {
-            marks[parent] |= column->values[child].rank == SEARCH_VALUE
-                             && grouping->group_of[child] == grouping->group_of[parent];
+            marks[parent] |=
+                (column == nullptr || column->values[child].rank == SEARCH_VALUE)
+                && grouping->group_of[child] == grouping->group_of[parent];
         }
     }
     return marks;
+}
+
+static void count_runs(struct grouping *grouping)
+{
+    AUTO_FREE bool *is_summary = find_summaries(grouping, nullptr);
+    for (size_t i = 0; i < grouping->runs.runs.len; i++) {
+        grouping->groups.ptr[grouping->group_of[i]].runs += !is_summary[i];
+    }
 }
 
 /* Of a metric, by the index of each group; owned. As in a table of results, unfinished
@@ -309,6 +390,9 @@ static json_t *describe_group(const struct group *group)
     json_t *json = json_object();
     json_put(json, "value", value != NULL ? json_utf8(value) : json_null());
     json_put_i64(json, "runs", (int64_t)group->runs);
+    if (group->rows != group->runs) {
+        json_put_i64(json, "rows", (int64_t)group->rows);
+    }
     json_put(json, "metrics", json_object());
     return json;
 }
@@ -354,11 +438,32 @@ static json_t *describe_table(const struct result_table *table, size_t limit)
     return out;
 }
 
+/* Takes the table, and returns what `winnow table` prints in that format. */
+static json_t *
+print_table(struct json_reader *args, json_t *described, const char *format)
+{
+    AUTO_JSON json_t *table = described;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    if (strcmp(format, "csv") == 0) {
+        table_text_cells(table, ',', &text);
+    } else if (strcmp(format, "markdown") == 0) {
+        table_text_markdown(table, &text);
+    } else if (strcmp(format, "latex") == 0) {
+        table_text_latex(table, &text);
+    } else {
+        json_reader_fail(args, ERR_USAGE,
+                         "format is '%s', expected csv, markdown or latex", format);
+    }
+    return json_object_with("text", strbuf_cstr(&text));
+}
+
 static json_t *group_results(struct store_reader *reader, struct json_reader *args)
 {
     AUTO_JSON json_t *refs = read_references(args);
     int64_t limit = INT64_MAX;
     json_read_opt_i64(args, "limit", &limit);
+    const char *format = nullptr;
+    json_read_opt_str(args, "format", &format);
     AUTO_RESULT_TABLE struct result_table table;
     result_table_read(reader, args, refs, NULL, &table);
     if (!db_ok(&reader->db)) {
@@ -370,7 +475,8 @@ static json_t *group_results(struct store_reader *reader, struct json_reader *ar
                 "--average needs a key to average over, as in --by method,dataset");
     }
     table_add_averages(&table);
-    return describe_table(&table, (size_t)limit);
+    json_t *described = describe_table(&table, (size_t)limit);
+    return format != nullptr ? print_table(args, described, format) : described;
 }
 
 json_t *query_groups(struct store_reader *reader, struct json_reader *args)
@@ -395,8 +501,9 @@ json_t *query_groups(struct store_reader *reader, struct json_reader *args)
     struct grouping CLEANUP(grouping_fini) grouping = { .selection = &selection };
     selection.search.repeats_apart |= selection.search.parent == 0;
     find_groups(&grouping, &key);
+    count_runs(&grouping);
     if (columns.keys.len > 0 || order.metric != NULL) {
-        find_runs_without_result(&grouping);
+        find_runs_without_result(&grouping, &key);
     }
     json_put_i64(result, "total", (int64_t)grouping.groups.len);
     sort_groups(&grouping, &order);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "core/metric_name.h"
 #include "store/query/browse/arguments.h"
 #include "store/query/browse/browse.h"
@@ -69,23 +70,37 @@ static uint64_t sampled_run(const struct run_set *runs, size_t n)
     return runs->runs.ptr[n * SAMPLE_STRIDE % runs->runs.len];
 }
 
+static void note_fold_metrics(struct key_finder *finder, uint64_t run)
+{
+    CLEANUP(map_u64_fini)
+    struct map_u64 keys = fold_metrics(finder->selection->db, run, 0);
+    uint64_t id = 0;
+    void *unused = nullptr;
+    for (size_t at = 0; map_u64_next(&keys, &at, &id, &unused);) {
+        note_key(finder, (int64_t)id, nullptr)->runs++;
+    }
+}
+
 static void extend_sample(struct key_finder *finder, size_t runs_max, size_t rows_max)
 {
     enum sql_id sql = finder->entity == FILTER_PARAM    ? SQL_BROWSE_PARAM_KEYS
                       : finder->entity == FILTER_METRIC ? SQL_BROWSE_METRIC_KEYS
                                                         : SQL_BROWSE_TAG_KEYS;
-    size_t end = finder->runs->runs.len < runs_max ? finder->runs->runs.len : runs_max;
+    size_t end = MIN_OF(finder->runs->runs.len, runs_max);
     for (size_t rows = 0; finder->sampled < end && rows < rows_max; finder->sampled++) {
         uint64_t run = sampled_run(finder->runs, finder->sampled);
         struct map_u64 CLEANUP(map_u64_fini) repeated =
             finder->entity == FILTER_METRIC
                 ? repeated_params(finder->selection->db, run)
-                : (struct map_u64){ 0 };
+                : (struct map_u64){};
         struct stmt *row = stmt_of(finder->selection->db, sql, run);
         for (; stmt_next(row); rows++) {
             struct key *key = note_key(finder, col_i64(row, 0), col_text(row, 1));
             key->runs++;
             key->repeats += map_u64_has(&repeated, col_u64(row, 0)) ? 1 : 0;
+        }
+        if (finder->entity == FILTER_METRIC && finder->sampled < SAMPLE_RUNS) {
+            note_fold_metrics(finder, run);
         }
     }
 }
@@ -131,7 +146,7 @@ static struct stmt *matching_names(const struct key_finder *finder)
 static bool probe_names(struct key_finder *finder)
 {
     struct db *db = finder->selection->db;
-    AUTO_VEC VEC(int64_t) ids = { 0 };
+    AUTO_VEC VEC(int64_t) ids = {};
     for (struct stmt *names = matching_names(finder); stmt_next(names);) {
         vec_push(&ids, col_i64(names, 0));
     }
@@ -203,7 +218,7 @@ static int compare_keys(const void *a, const void *b)
 /* Gives whether there are more than `limit`. */
 static bool push_keys(struct key_finder *finder, size_t limit, json_t *list)
 {
-    AUTO_VEC VEC(struct key) found = { 0 }; /* shallow copies */
+    AUTO_VEC VEC(struct key) found = {}; /* shallow copies */
     for (struct stmt *names = matching_names(finder); stmt_next(names);) {
         struct key *key = map_u64_get(&finder->keys, col_u64(names, 0));
         if (key == NULL && is_inherited(finder, col_text(names, 1))) {

@@ -128,15 +128,18 @@ static void put_cells(struct store_reader *reader,
                       const struct run_set *page,
                       const struct tree_row *rows)
 {
+    struct members *cache = nullptr;
     for (size_t i = 0; i < page->runs.len; i++) {
         if (columns->given) {
             put_chosen(reader, columns, &rows[i]);
         } else {
             put_params(reader, rows[i].json, rows[i].run);
             put_metrics(reader, rows[i].json, rows[i].run);
+            put_fold_means(&reader->db, nullptr, &cache, rows[i].json, rows[i].run);
             put_tags(reader, rows[i].json, rows[i].run);
         }
     }
+    members_destroy(cache);
     for (size_t i = 0; i < columns->keys.len; i++) {
         if (columns->keys.ptr[i].entity != FILTER_PARAM) {
             put_column(selection, page, &columns->keys.ptr[i], rows);

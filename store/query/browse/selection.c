@@ -50,12 +50,23 @@ static void read_experiments(struct selection *selection, struct json_reader *ar
     }
 }
 
+static void overlay_with_folds(struct db *db,
+                               const struct search *search,
+                               const struct run_set *set,
+                               const char *metric,
+                               search_value_fn *visit,
+                               void *ctx)
+{
+    fold_means_overlay(db, set, metric, visit, ctx);
+    results_overlay(db, search, set, metric, visit, ctx);
+}
+
 struct selection selection_read_view(struct store_reader *reader,
                                      struct json_reader *args)
 {
-    struct selection selection = {
-        .db = &reader->db, .search = { .of = FILTER_WINNOW, .overlay = results_overlay }
-    };
+    struct selection selection = { .db = &reader->db,
+                                   .search = { .of = FILTER_WINNOW,
+                                               .overlay = overlay_with_folds } };
     search_read_view(args, &selection.search);
     if (!browse_read_flag(args, "internal")) {
         struct stmt *row = stmt_use(&reader->db, SQL_BROWSE_INTERNAL);
@@ -197,7 +208,7 @@ static void keep_level(const struct selection *selection,
 static struct run_set find_in_experiments(const struct selection *selection)
 {
     struct run_set scope = { .span = 0 };
-    AUTO_VEC VEC(struct link) links = { 0 };
+    AUTO_VEC VEC(struct link) links = {};
     bool needs_links = selection->top_level || selection->only_parents;
     for (size_t i = 0; i < selection->search.experiments.len; i++) {
         uint64_t experiment = (uint64_t)selection->search.experiments.ptr[i];
@@ -269,7 +280,7 @@ struct matches selection_matches(const struct selection *selection)
     inherited_filter(db, &whole.search, &matches.runs);
     whole.search.repeats_apart = true;
     inherited_filter(db, &whole.search, &matches.first_runs);
-    struct map_u64 seen = { 0 };
+    struct map_u64 seen = {};
     for (size_t i = 0; i < matches.runs.runs.len; i++) {
         uint64_t parent =
             stmt_u64(stmt_of(db, SQL_RUN_PARENT_OF, matches.runs.runs.ptr[i]));

@@ -67,7 +67,7 @@ static bool children_differ(struct db *db,
                             const struct node *nodes,
                             size_t at)
 {
-    AUTO_VEC VEC(uint64_t) children = { 0 };
+    AUTO_VEC VEC(uint64_t) children = {};
     for (size_t i = nodes[at].first_child; i != NO_NODE; i = nodes[i].next_sibling) {
         vec_push(&children, runs->ptr[i].run);
     }
@@ -109,7 +109,7 @@ void experiment_select_members(struct db *db,
                                struct members *members)
 {
     AUTO_FREE struct node *nodes = build_tree(runs);
-    AUTO_VEC VEC(size_t) pending = { 0 };
+    AUTO_VEC VEC(size_t) pending = {};
     mark_workflows(db, runs, nodes);
     for (size_t i = 0; i < runs->len; i++) {
         if (nodes[i].parent == NO_NODE) {

@@ -10,6 +10,7 @@
 #include "core/vocabulary.h"
 #include "store/query/query.h"
 #include "store/stmt.h"
+#include "store/track/search.h"
 
 /* ---- best_params.c: decides ties as the search that logged the runs did.
  * scikit-learn's autologging records its winner in the parent's parameters `best_NAME`.
@@ -54,6 +55,7 @@ struct members {
     size_t deleted;
     size_t searches; /* in an experiment: runs that were replaced by their children */
     size_t internal; /* in an experiment: internal sweeps, which are left out */
+    struct members *next; /* owned: others in the same cache */
     /* private: */
     int64_t version;
     struct member_key keys[MEMBER_KEYS_MAX];
@@ -125,6 +127,34 @@ void put_mean_of_folds(struct db *db, uint64_t run, const char *metric, json_t *
 
 /* The value of a run whose children are a search; NaN: none is ranked. */
 double best_child_value(struct db *db, uint64_t run, const struct objective *objective);
+
+/* ---- fold_means.c ---- */
+
+/* Whether its children are folds or seeds, and no search. */
+bool run_has_folds(struct db *db, uint64_t run);
+/* The keys of the metrics that the run lacks and its folds have; with `only`, at most
+ * that one. */
+struct map_u64 fold_metrics(struct db *db, uint64_t run, int64_t only);
+/* Visits the runs of the set that have the metric as the mean of their folds. */
+void fold_means_overlay(struct db *db,
+                        const struct run_set *set,
+                        const char *metric,
+                        search_value_fn *visit,
+                        void *ctx);
+/* Whether it has the metric as such a mean. *out is NaN if folds have failed. *cache
+ * starts as NULL, and is freed by members_destroy. */
+bool fold_mean_read(struct db *db,
+                    struct members **cache,
+                    uint64_t run,
+                    const char *metric,
+                    double *out);
+/* Adds those means to the `metrics` of a run. `siblings` may be NULL. *cache is as
+ * above, and serves all runs of a list. */
+void put_fold_means(struct db *db,
+                    struct members *siblings,
+                    struct members **cache,
+                    json_t *object,
+                    uint64_t run);
 
 /* ---- member_keys.c ---- */
 

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "base/minmax.h"
 #include "store/query/results/run_results.h"
 
 /* An entry of the index of values is read several times as fast as one run is looked
@@ -54,7 +55,7 @@ static void drop_incomplete_means(struct db *db,
 {
     uint32_t most = 0;
     for (size_t i = 0; i < columns->rows; i++) {
-        most = folds[i] > most ? folds[i] : most;
+        most = MAX_OF(folds[i], most);
     }
     for (size_t i = 0; i < columns->rows; i++) {
         if (folds[i] > 0 && folds[i] < most

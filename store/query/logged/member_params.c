@@ -82,7 +82,7 @@ static void read_table(struct db *db,
                        const bool *wanted,
                        struct param_table *table)
 {
-    struct map_u64 CLEANUP(map_u64_fini) by_key = { 0 };
+    struct map_u64 CLEANUP(map_u64_fini) by_key = {};
     AUTO_FREE bool *sampled = mem_alloc_array(columns->rows + 1, sizeof *sampled);
     columns_want_evenly(columns, SAMPLE_RUNS, sampled);
     for (size_t i = 0; i < columns->rows; i++) {
@@ -103,7 +103,7 @@ void members_read_points(struct db *db,
                          const bool *wanted,
                          struct columns *columns)
 {
-    struct param_table CLEANUP(param_table_fini) table = { .rows = { 0 } };
+    struct param_table CLEANUP(param_table_fini) table = { .rows = {} };
     read_table(db, members, columns, wanted, &table);
     size_t width = table.inferred.space->len;
     columns->space = mem_take(&table.inferred.space);
@@ -145,7 +145,7 @@ static void note_verdicts(const struct param_table *table, json_t *notes)
     };
     static_assert(INFERRED_PARAMS_MAX == 100, "as in the text");
     for (size_t verdict = INFERRED_PARAM + 1; verdict < INFERRED_NR; verdict++) {
-        AUTO_VEC name_list names = { 0 };
+        AUTO_VEC name_list names = {};
         AUTO_FREE char *text = mem_printf("parameters %s", texts[verdict]);
         for (size_t i = 0; i < table->columns.len; i++) {
             if (table->inferred.verdicts[i] == verdict) {
@@ -158,7 +158,7 @@ static void note_verdicts(const struct param_table *table, json_t *notes)
 
 static void note_scales(const struct space *space, json_t *notes)
 {
-    AUTO_VEC name_list names = { 0 };
+    AUTO_VEC name_list names = {};
     for (size_t i = 0; i < space->len; i++) {
         if (space->params[i].log) {
             vec_push(&names, space->params[i].name);
@@ -172,7 +172,7 @@ const json_t *members_param_notes(struct db *db, struct members *members)
     if (members->param_notes != NULL) {
         return members->param_notes;
     }
-    struct param_table CLEANUP(param_table_fini) table = { .rows = { 0 } };
+    struct param_table CLEANUP(param_table_fini) table = { .rows = {} };
     AUTO_FREE bool *none = mem_alloc_array(members->columns.rows + 1, sizeof *none);
     json_t *notes = json_array();
     read_table(db, members, &members->columns, none, &table);

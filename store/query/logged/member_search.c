@@ -228,7 +228,7 @@ row_list members_search(struct subject *subject, const struct search *search)
 {
     size_t len = subject_runs(subject)->rows;
     AUTO_FREE bool *keep = mem_alloc_array(len + 1, sizeof *keep);
-    row_list rows = { 0 };
+    row_list rows = {};
     memset(keep, true, len);
     for (size_t i = 0; i < search->filter.clauses.len; i++) {
         apply_clause(subject, &search->filter.clauses.ptr[i], keep);
@@ -270,14 +270,18 @@ members_search_page(struct subject *subject, const struct search *search, bool m
     size_t at = search->token != NULL ? page_start(subject, &rows, search->token) : 0;
     json_t *result = json_object();
     json_t *trials = put_array(result, "trials");
+    struct members *cache = nullptr;
     for (size_t i = 0; i < search->max && at < rows.len && db_ok(&subject->reader->db);
          i++) {
         uint64_t run = columns->runs[rows.ptr[at++]];
         subject_push_trial(subject, run, trials);
         if (metrics && json_array_size(trials) > i) {
             put_metrics(subject->reader, json_array_get(trials, i), run);
+            put_fold_means(&subject->reader->db, subject->members, &cache,
+                           json_array_get(trials, i), run);
         }
     }
+    members_destroy(cache);
     if (at > 0 && at < rows.len) {
         AUTO_FREE char *token = mem_printf("%u", columns->numbers[rows.ptr[at - 1]]);
         json_put_str(result, "next_page_token", token);

@@ -178,7 +178,7 @@ struct members *members_read(struct db *db, enum subject_kind kind, uint64_t key
     struct members *members = mem_alloc(sizeof *members);
     members->kind = kind;
     members->key = key;
-    AUTO_VEC member_list list = { 0 };
+    AUTO_VEC member_list list = {};
     struct stmt *row = stmt_of(db, statements[members->kind], members->key);
     while (stmt_next(row)) {
         vec_push(&list, member_of(row));
@@ -197,30 +197,53 @@ struct members *members_read(struct db *db, enum subject_kind kind, uint64_t key
     return members;
 }
 
+static bool is_current(const struct members *members, int64_t version)
+{
+    return members != nullptr && version >= 0 && members->version == version;
+}
+
+/* Describing a child opens its folds as a subject. A larger subject stays cached
+ * meanwhile, because the means of a search are read from the folds of all children. */
 struct members *
 members_get(struct store_reader *reader, enum subject_kind kind, uint64_t key)
 {
     int64_t version = stmt_i64(stmt_use(&reader->db, SQL_DATA_VERSION), -1);
-    struct members *members = reader->members;
-    if (members == NULL || version < 0 || members->version != version
-        || members->kind != kind || members->key != key) {
-        members_destroy(members);
-        members = members_read(&reader->db, kind, key);
-        members->version = db_ok(&reader->db) ? version : -1;
-        reader->members = members;
+    struct members *last = reader->members;
+    if (is_current(last, version) && last->kind == kind && last->key == key) {
+        return last;
     }
+    struct members *kept = last;
+    if (last != nullptr && last->next != nullptr) {
+        kept = mem_take(&last->next);
+        members_destroy(last);
+    }
+    if (!is_current(kept, version)) {
+        members_destroy(mem_take(&kept));
+    } else if (kept->kind == kind && kept->key == key) {
+        reader->members = kept;
+        return kept;
+    }
+    struct members *members = members_read(&reader->db, kind, key);
+    members->version = db_ok(&reader->db) ? version : -1;
+    if (kept != nullptr && kept->columns.rows > members->columns.rows) {
+        members->next = mem_take(&kept);
+    }
+    members_destroy(kept);
+    reader->members = members;
     return members;
 }
 
 void members_destroy(struct members *members)
 {
-    if (members != NULL) {
+    while (members != nullptr) {
+        struct members *next = members->next;
         for (size_t i = 0; i < MEMBER_KEYS_MAX; i++) {
             member_key_fini(&members->keys[i]);
         }
         columns_fini(&members->columns);
         json_decref(members->param_notes);
         mem_free(members);
+        members = next;
     }
 }
 

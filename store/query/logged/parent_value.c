@@ -26,8 +26,8 @@ struct stmt *folds_stmt(struct db *db, enum sql_id id, uint64_t run, int64_t key
 
 struct parent_value parent_value(struct db *db, uint64_t run, int64_t key)
 {
-    AUTO_VEC VEC(uint64_t) children = { 0 };
-    AUTO_VEC VEC(double) values = { 0 };
+    AUTO_VEC VEC(uint64_t) children = {};
+    AUTO_VEC VEC(double) values = {};
     struct stmt *row = folds_stmt(db, SQL_METRIC_OF_FOLDS, run, key);
     while (stmt_next(row)) {
         vec_push(&children, col_u64(row, 0));

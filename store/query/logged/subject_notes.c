@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/minmax.h"
 #include "core/states.h"
 #include "store/query/results/run_results.h"
 #include "store/track/search.h"
@@ -43,7 +44,7 @@ tally_folds(const struct columns *columns, const uint32_t *folds, struct tally *
 {
     uint32_t most = 0;
     for (size_t i = 0; i < columns->rows; i++) {
-        most = folds[i] > most ? folds[i] : most;
+        most = MAX_OF(folds[i], most);
     }
     for (size_t i = 0; i < columns->rows; i++) {
         tally->of_folds += folds[i] > 0 ? 1 : 0;
@@ -78,8 +79,7 @@ static struct tally tally_metric(struct subject *subject)
     }
     tally_folds(columns, metric->folds, &tally);
     tally.of_splits = metric->of_splits;
-    tally.of_folds -=
-        tally.of_splits < tally.of_folds ? tally.of_splits : tally.of_folds;
+    tally.of_folds -= MIN_OF(tally.of_splits, tally.of_folds);
     return tally;
 }
 
@@ -198,8 +198,8 @@ static void note_ties(struct subject *subject, json_t *notes)
         subject_standings(subject, NULL, SIZE_MAX);
     const struct standing *trials = standings.trials.ptr;
     size_t tied = 0;
-    while (tied < standings.ranked && !trials[tied].partial
-           && trials[tied].loss == trials[0].loss) {
+    while (tied < standings.ranked && !trials[tied].merit.partial
+           && trials[tied].merit.loss == trials[0].merit.loss) {
         tied++;
     }
     if (tied > 1) {
@@ -259,7 +259,7 @@ static void note_other_metric(const struct subject *subject, json_t *notes)
                             ? "trials are ranked by '%s' alone, by default at the step "
                               "that the sweep's objective selects"
                             : "trials are ranked by '%s' alone, without the "
-                              "sweep's own objective and constraints",
+                              "sweep's own objective",
                         subject->objective.metric));
 }
 
@@ -322,7 +322,8 @@ void subject_put_peak(struct subject *subject, size_t best_row, json_t *findings
     for (size_t i = 0; i < standings.ranked && i < PEAKS_READ_MAX && !isnan(best);
          i++) {
         double peak = read_peak(subject, standings.trials.ptr[i].run, key);
-        if (objective_better(&subject->objective, peak, best)) {
+        if (standings.trials.ptr[i].merit.missed == 0
+            && objective_better(&subject->objective, peak, best)) {
             best = peak;
             peak_trial = standings.trials.ptr[i].number;
         }

@@ -9,9 +9,7 @@
 static bool space_has_seeds(struct db *db, uint64_t sweep)
 {
     struct stmt *row = stmt_of(db, SQL_RESULT_SWEEP, sweep);
-    struct space *space =
-        stmt_next(row) ? columns_space_of(col_text(row, 1), sweep_rules_read(db, sweep))
-                       : NULL;
+    struct space *space = stmt_next(row) ? columns_space_of(col_text(row, 1)) : NULL;
     stmt_end(row);
     bool found = false;
     for (size_t i = 0; space != NULL && i < space->len && !found; i++) {
@@ -57,7 +55,7 @@ static void print_mean(const struct result_set *set,
                        const struct configuration *best,
                        struct strbuf *out)
 {
-    AUTO_VEC VEC(double) values = { 0 };
+    AUTO_VEC VEC(double) values = {};
     for (size_t i = 0; i < best->runs.len; i++) {
         if (best->runs.ptr[i]->outcome == OUTCOME_RESULT) {
             vec_push(&values, best->runs.ptr[i]->value);

@@ -41,6 +41,18 @@ static int compare_ranked(const void *left, const void *right)
     return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
 }
 
+/* The mean of a trial's first seeds is not its result. */
+static bool awaits_seeds(const struct configuration *one)
+{
+    bool awaits = false;
+    for (size_t i = 0; i < one->runs.len; i++) {
+        const struct result_run *run = one->runs.ptr[i];
+        awaits |=
+            run->outcome == OUTCOME_UNFINISHED && run->repeat > 1 && !run->is_extra;
+    }
+    return awaits;
+}
+
 static enum standing_kind kind_of(const struct result_cell *cell,
                                   const struct configuration *one)
 {
@@ -48,15 +60,16 @@ static enum standing_kind kind_of(const struct result_cell *cell,
     for (size_t i = 0; i < one->runs.len; i++) {
         is_running |= one->runs.ptr[i]->outcome == OUTCOME_UNFINISHED;
     }
-    return one == cell->best  ? STANDING_SELECTED
-           : one->results > 0 ? STANDING_RESULT
-           : is_running       ? STANDING_RUNNING
-                              : STANDING_OTHER;
+    return awaits_seeds(one)   ? STANDING_RUNNING
+           : one == cell->best ? STANDING_SELECTED
+           : one->results > 0  ? STANDING_RESULT
+           : is_running        ? STANDING_RUNNING
+                               : STANDING_OTHER;
 }
 
 static ranking rank_configurations(struct run_table *results)
 {
-    ranking all = { 0 };
+    ranking all = {};
     run_table_select(results, true);
     for (size_t i = 0; i < results->cells.len; i++) {
         const struct result_cell *cell = results->cells.ptr[i];
@@ -125,7 +138,7 @@ static bool push_configuration(struct db *db,
         if (json_object_size(head) == 0) {
             put_run_identity(db, head_of(run)->key, head);
             json_put_optional(head, "name", head_of(run) == run ? run->stem : NULL);
-            if (isfinite(one->value)) {
+            if (isfinite(one->value) && !awaits_seeds(one)) {
                 json_put_f64(head, "value", one->value);
                 json_put_bool(head, "median", run->uses_median);
             }

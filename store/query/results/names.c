@@ -10,7 +10,7 @@ json_t *result_names_read(const json_t *options, const char *key)
 {
     const char *text = json_str(options, key);
     json_t *names = text != NULL ? json_array() : NULL;
-    CLEANUP(map_str_fini) struct map_str seen = { 0 };
+    CLEANUP(map_str_fini) struct map_str seen = {};
     struct str rest = str_from(text);
     for (struct str name; text != NULL && str_split_next(&rest, ',', &name);) {
         name = str_trim(name);
@@ -57,7 +57,7 @@ json_t *result_params_averaged(const struct run_table *results)
 
 json_t *result_params_varying(const configuration_list *list)
 {
-    AUTO_VEC value_list all = { 0 };
+    AUTO_VEC value_list all = {};
     json_t *names = json_array();
     for (size_t i = 0; i < list->len; i++) {
         for (size_t k = 0; k < list->ptr[i]->values.len; k++) {

@@ -128,8 +128,7 @@ static void add_sweep(struct loader *loader, struct result_run *run, bool is_nam
             .usual_runs = facts.usual_runs,
             .uses_median = facts.uses_median,
         };
-        struct space *space =
-            columns_space_of(col_text(row, 1), sweep_rules_read(loader->db, run->key));
+        struct space *space = columns_space_of(col_text(row, 1));
         list_choices(&set->results, space);
         space_destroy(space);
         vec_push(&set->sweeps, sweep);
@@ -278,7 +277,7 @@ static void add_reference(struct loader *loader, const json_t *refs, size_t inde
 static void apply_state_tags(const struct loader *loader)
 {
     const run_list *runs = &loader->set->results.runs;
-    AUTO_RUN_SET struct run_set logged = { 0 };
+    AUTO_RUN_SET struct run_set logged = {};
     for (size_t i = 0; i < runs->len; i++) {
         if (runs->ptr[i]->name != NULL) {
             vec_push(&logged.runs, runs->ptr[i]->key);

@@ -103,8 +103,8 @@ static struct run_set read_scope(struct db *db, const struct search *search)
     struct search all = *search; /* borrows the experiments */
     AUTO_SEARCH_PAGE struct search_page page = { .token = NULL };
     struct run_set set = { .span = 0 };
-    all.filter = (struct filter){ .clauses = { 0 } };
-    all.order = (struct filter_order){ .keys = { 0 } };
+    all.filter = (struct filter){ .clauses = {} };
+    all.order = (struct filter_order){ .keys = {} };
     all.token = NULL;
     all.max = INT32_MAX;
     search_run(db, &all, &page);

@@ -2,6 +2,7 @@
 /* result_set.c – chooses the objective, and decides which runs are results. */
 #include "core/tracking/tracking.h"
 #include "store/query/cell_labels.h"
+#include "store/query/logged/logged.h"
 #include "store/query/results/results.h"
 #include "store/query/results/run_results.h"
 #include "store/track/search_names.h"
@@ -150,7 +151,7 @@ static void judge_trials(const struct result_set *set, const struct result_sweep
     struct db *db = &set->reader->db;
     AUTO_VEC confirmed_list confirmed = confirmed_read(db, sweep->run->key);
     AUTO_TRIAL_RANKING struct trial_ranking ranking = { .spec = NULL };
-    CLEANUP(map_u64_fini) struct map_u64 infeasible = { 0 };
+    CLEANUP(map_u64_fini) struct map_u64 infeasible = {};
     (void)trial_ranking_read(db, sweep->run->key, &ranking);
     for (size_t i = 0; i < ranking.trials.len; i++) {
         if (ranking.trials.ptr[i].missed != 0) {
@@ -189,10 +190,8 @@ static void judge_repeat(struct result_run *run, bool is_first, bool is_extra)
     run->rank = trial->rank;
 }
 
-static void take_value(void *ctx, const char *name, double value, bool is_at_step)
+static void take_value(void *ctx, const char *, double value, bool)
 {
-    UNUSED(name);
-    UNUSED(is_at_step);
     *(double *)ctx = value;
 }
 
@@ -207,7 +206,7 @@ static void read_value(const struct result_set *set, struct result_run *run)
 
 static void read_trials(const struct result_set *set)
 {
-    CLEANUP(map_u64_fini) struct map_u64 sweeps = { 0 };
+    CLEANUP(map_u64_fini) struct map_u64 sweeps = {};
     uint32_t counted = 0;   /* runs of one trial so far; its repeats are adjacent */
     bool has_first = false; /* one of them is its first run, as in confirmed_read */
     for (size_t i = 0; i < set->sweeps.len; i++) {
@@ -250,7 +249,7 @@ static void read_logged(const struct result_set *set)
 {
     struct db *db = &set->reader->db;
     const run_list *runs = &set->results.runs;
-    CLEANUP(map_u64_fini) struct map_u64 above_results = { 0 };
+    CLEANUP(map_u64_fini) struct map_u64 above_results = {};
     for (size_t i = runs->len; i-- > 0;) {
         struct result_run *run = runs->ptr[i];
         bool has_results = run->name == NULL || map_u64_has(&above_results, run->key);
@@ -312,7 +311,7 @@ static void compare_keys(struct result_set *set)
 /* Among all cells, or among those that compete for one entry of the table. */
 static bool objectives_differ(const struct result_set *set, bool among_rivals)
 {
-    CLEANUP(map_str_fini) struct map_str seen = { 0 };
+    CLEANUP(map_str_fini) struct map_str seen = {};
     for (size_t i = 0; i < set->sweeps.len; i++) {
         struct objective *own = &set->sweeps.ptr[i].objective;
         const value_list *labels = &set->sweeps.ptr[i].run->values;
@@ -434,6 +433,43 @@ static struct run_results compared_results(struct db *db,
                     : (struct run_results){ .read = READ_LAST };
 }
 
+/* The last parent that was tested; siblings are adjacent. */
+struct parent_test {
+    const struct result_run *parent;
+    bool decides, matches;
+    struct members *cache;
+};
+
+static void parent_test_fini(struct parent_test *test)
+{
+    members_destroy(test->cache);
+}
+
+/* A fold is tested by its parent's metric. Testing it alone would keep the lucky folds,
+ * and raise their mean. */
+static bool parent_decides(struct db *db,
+                           const struct result_run *run,
+                           const struct filter_clause *clause,
+                           struct parent_test *test)
+{
+    const struct result_run *parent = run->parent;
+    if (clause->key.entity != FILTER_METRIC || !filter_is_numeric(clause)
+        || run->name == nullptr || parent == nullptr || parent->name == nullptr) {
+        return false;
+    }
+    if (test->parent != parent) {
+        const char *metric = clause->key.name;
+        double value = (double)NAN;
+        test->parent = parent;
+        test->decides =
+            run_metric_read(db, parent, search_name(db, metric), READ_LAST, &value)
+                ? run_has_folds(db, parent->key)
+                : fold_mean_read(db, &test->cache, parent->key, metric, &value);
+        test->matches = !isnan(value) && filter_matches_number(clause, value);
+    }
+    return test->decides;
+}
+
 static void apply_clause(struct result_set *set, const struct filter_clause *clause)
 {
     const struct result_param *param =
@@ -446,9 +482,14 @@ static void apply_clause(struct result_set *set, const struct filter_clause *cla
     search_add_clause(&set->reader->db, &sql, clause);
     sql_add(&sql, ") AND r.id = ?");
     AUTO_STMT struct stmt test = sql_open(&sql, &set->reader->db);
+    CLEANUP(parent_test_fini) struct parent_test above = {};
     for (size_t i = 0; i < set->results.runs.len && db_ok(&set->reader->db); i++) {
         struct result_run *run = set->results.runs.ptr[i];
         if (!run->counts) {
+            continue;
+        }
+        if (parent_decides(&set->reader->db, run, clause, &above)) {
+            run->counts = above.matches;
             continue;
         }
         const struct result_run *tested = tested_run(run, param);

@@ -24,9 +24,8 @@ bool run_metric_read(struct db *db,
 /* The values of one metric in the runs that are combined. */
 typedef VEC(double) sample;
 
-static void add_value(void *ctx, const char *name, double value, bool is_at_step)
+static void add_value(void *ctx, const char *name, double value, bool)
 {
-    UNUSED(is_at_step);
     sample *values = map_str_get(ctx, str_from(name));
     if (values == NULL) {
         values = mem_alloc(sizeof *values);
@@ -61,7 +60,7 @@ struct run_results
 run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view view)
 {
     CLEANUP(result_source_fini) struct result_source source = { .metric = NULL };
-    CLEANUP(map_str_fini) struct map_str samples = { 0 };
+    CLEANUP(map_str_fini) struct map_str samples = {};
     if (!result_source_read(db, run, false, &source)) {
         return (struct run_results){ .read = READ_LAST };
     }
@@ -105,7 +104,7 @@ double run_own_result_reread(struct db *db,
 double
 run_result_reread(struct db *db, uint64_t run, int64_t key, enum objective_read read)
 {
-    AUTO_VEC sample values = { 0 };
+    AUTO_VEC sample values = {};
     CLEANUP(result_source_fini) struct result_source source = { .metric = NULL };
     (void)result_source_read(db, run, false, &source);
     for (struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, run); stmt_next(row);) {

@@ -133,7 +133,7 @@ static const struct report_point *point_from(const run_curve *curve, int64_t ste
 static struct statistics
 statistics_at(struct reading *r, const curve_list *curves, int64_t step)
 {
-    struct statistics stats = { 0 };
+    struct statistics stats = {};
     for (size_t i = 0; i < curves->len; i++) {
         const struct report_point *at = point_from(&curves->ptr[i], step);
         double value = at->value;
@@ -159,8 +159,8 @@ static void average_curves(struct reading *r, const curve_list *curves, json_t *
         const run_curve *curve = &curves->ptr[i];
         int64_t end = curve->ptr[curve->len - 1].step;
         r->is_cut |= i > 0 && (curve->ptr[0].step != from || end != to);
-        from = max_i64(from, curve->ptr[0].step);
-        to = min_i64(to, end);
+        from = MAX_OF(from, curve->ptr[0].step);
+        to = MIN_OF(to, end);
         longest = curve->len > longest->len ? curve : longest;
     }
     if (from > to) {
@@ -172,7 +172,7 @@ static void average_curves(struct reading *r, const curve_list *curves, json_t *
     AUTO_FREE double *deviations = mem_alloc_array(steps, sizeof *deviations);
     AUTO_FREE int64_t *x = mem_alloc_array(steps, sizeof *x);
     for (size_t i = 0; i < steps; i++) {
-        x[i] = min_i64(first[i].step, to);
+        x[i] = MIN_OF(first[i].step, to);
         struct statistics stats = statistics_at(r, curves, x[i]);
         bool has_all = stats.count == curves->len;
         means[i] = has_all ? statistics_mean(&stats) : (double)NAN;
@@ -207,7 +207,7 @@ static void read_mean_curve(struct reading *r, const struct table_cell *cell)
     struct db *db = &r->table->set.reader->db;
     int64_t key = search_name(db, metric_of(r, cell));
     json_t *points = line_of_cell(r, cell);
-    AUTO_VEC curve_list curves = { 0 };
+    AUTO_VEC curve_list curves = {};
     for (size_t i = 0; i < cell->runs.len; i++) {
         run_curve curve = run_curve_read(db, cell->runs.ptr[i], key);
         keep_ascending(r, &curve);
@@ -269,7 +269,7 @@ static void read_slice(const struct reading *r, json_t *out)
 {
     const struct result_table *table = r->table;
     const struct result_param *param = table->by.ptr[r->compared].param;
-    AUTO_VEC value_list values = { 0 };
+    AUTO_VEC value_list values = {};
     bool is_lacking = false;
     for (size_t i = 0; i < table->cells.len; i++) {
         const struct table_cell *cell = &table->cells.ptr[i];
@@ -384,7 +384,7 @@ json_t *result_series_read(struct store_reader *reader,
                          .compared = compared,
                          .has_panels = needs_panels(&table, compared),
                          .points_max =
-                             points > 1 ? min_u64((size_t)points, share) : SIZE_MAX,
+                             points > 1 ? MIN_OF((size_t)points, share) : SIZE_MAX,
                          .smoothing = smoothing,
                          .series = put_array(out, "series"),
                          .colors = colors };

@@ -87,7 +87,7 @@ static void check_metric(const struct result_set *set, const char *metric)
 static void find_selected(struct result_table *table)
 {
     const struct run_table *results = &table->set.results;
-    CLEANUP(map_str_fini) struct map_str seen = { 0 };
+    CLEANUP(map_str_fini) struct map_str seen = {};
     for (size_t i = 0; table->selects && i < results->cells.len; i++) {
         AUTO_JSON json_t *names =
             result_params_varying(&results->cells.ptr[i]->configurations);

@@ -96,7 +96,7 @@ static void put_mean(const struct result_table *table,
         return;
     }
     json_t *averages = average_seeds(table, parts, metric);
-    struct statistics stats = { 0 };
+    struct statistics stats = {};
     const char *seed = NULL;
     json_t *value = NULL;
     json_object_foreach(averages, seed, value)
@@ -247,7 +247,7 @@ void table_merge_cells(struct result_table *table)
     AUTO_CELL_GROUPS struct cell_groups datasets =
         cell_groups_find(table, key_is_merged);
     AUTO_VEC cell_list parts = table->cells;
-    table->cells = (cell_list){ 0 };
+    table->cells = (cell_list){};
     table->by.len = json_array_size(table->set.by);
     for (size_t i = 0; i < rows.all.len; i++) {
         struct table_cell cell =
@@ -324,7 +324,7 @@ void table_add_averages(struct result_table *table)
         cell_groups_find(table, key_is_dataset);
     AUTO_CELL_GROUPS struct cell_groups rivals =
         cell_groups_find(table, key_is_no_method);
-    AUTO_VEC cell_list added = { 0 };
+    AUTO_VEC cell_list added = {};
     for (size_t i = 0; i < rows.all.len; i++) {
         const cell_group *parts = &rows.all.ptr[i];
         if (strcmp(wanted, "rank") != 0) {

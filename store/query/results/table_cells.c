@@ -250,8 +250,8 @@ double table_cell_value(const struct table_cell *cell, const char *metric)
 
 struct cell_groups cell_groups_find(const struct result_table *table, key_test *counts)
 {
-    CLEANUP(map_str_fini) struct map_str known = { 0 };
-    struct cell_groups groups = { .all = { 0 } };
+    CLEANUP(map_str_fini) struct map_str known = {};
+    struct cell_groups groups = { .all = {} };
     /* NOLINTBEGIN(bugprone-sizeof-expression): arrays of pointers */
     for (size_t i = 0; i < table->cells.len; i++) {
         AUTO_STRBUF struct strbuf key = STRBUF_INIT(SIZE_MAX / 2);
@@ -262,7 +262,7 @@ struct cell_groups cell_groups_find(const struct result_table *table, key_test *
         }
         size_t number = (uintptr_t)map_str_get(&known, str_from(strbuf_cstr(&key)));
         if (number == 0) {
-            vec_push(&groups.all, (cell_group){ 0 });
+            vec_push(&groups.all, (cell_group){});
             number = groups.all.len;
             map_str_set(&known, str_from(strbuf_cstr(&key)), map_number(number));
         }

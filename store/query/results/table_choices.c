@@ -26,7 +26,7 @@ static json_t *stored_options(struct store_reader *reader, const char *text)
         struct subject_ref ref = ref_find_subject(reader, text);
         row = stmt_of(&reader->db, SQL_RESULT_SWEEP, ref.run.run);
         AUTO_FREE char *name = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         if (stmt_next(row)) {
             IGNORE_ERR(
                 table_options_of_file(col_text(row, 1), "", &name, &options, &err),

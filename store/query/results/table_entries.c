@@ -6,7 +6,9 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "base/sort.h"
+#include "core/merit.h"
 #include "core/spec/table_options.h"
 
 #define TYPED_DIGITS_MAX 10
@@ -40,8 +42,8 @@ static int usual_last_digit(const struct result_table *table,
                             const cell_group *cells,
                             const char *name)
 {
-    AUTO_VEC VEC(double) spreads = { 0 };
-    AUTO_VEC VEC(double) sizes = { 0 };
+    AUTO_VEC VEC(double) spreads = {};
+    AUTO_VEC VEC(double) sizes = {};
     for (size_t i = 0; i < cells->len; i++) {
         struct shown shown = shown_of(table, cells->ptr[i], name);
         if (isfinite(shown.mean)) {
@@ -63,7 +65,7 @@ static int own_last_digit(struct shown shown, int usual)
     int needed = shown.spread > 0  ? magnitude(2 * shown.spread)
                  : shown.mean != 0 ? magnitude(shown.mean) - 1
                                    : usual;
-    int last = needed < usual ? needed : usual;
+    int last = MIN_OF(needed, usual);
     return last > magnitude(shown.mean) - DIGITS_MAX
                ? last
                : magnitude(shown.mean) - DIGITS_MAX + 1;
@@ -146,6 +148,40 @@ static struct str printed_mean(const json_t *entry)
     return str_from_n(text, strcspn(text, " "));
 }
 
+/* Without the loss. A mean that lacks failed runs may be luck, as in `winnow best`. */
+static struct merit standing_of(const struct table_cell *cell, size_t most_runs)
+{
+    const struct configuration *one = cell->best;
+    if (one == nullptr) {
+        return (struct merit){};
+    }
+    bool has_failed = false;
+    for (size_t i = 0; i < one->runs.len; i++) {
+        has_failed |= one->runs.ptr[i]->outcome == OUTCOME_FAILED;
+    }
+    return (struct merit){ .lost_runs = (uint32_t)one->lost,
+                           .incomplete = has_failed && !one->is_confirmed
+                                         && one->distinct < most_runs };
+}
+
+static int
+standing_cmp(const struct table_cell *a, const struct table_cell *b, size_t most_runs)
+{
+    const struct merit merits[] = { standing_of(a, most_runs),
+                                    standing_of(b, most_runs) };
+    return merit_cmp(&merits[0], &merits[1]);
+}
+
+static size_t most_runs_of(const cell_group *cells)
+{
+    size_t most = 0;
+    for (size_t i = 0; i < cells->len; i++) {
+        const struct configuration *one = cells->ptr[i]->best;
+        most = one != nullptr ? MAX_OF(one->distinct, most) : most;
+    }
+    return most;
+}
+
 /* Means that print alike are all the best. */
 static void mark_best(const struct result_table *table,
                       const cell_group *rivals,
@@ -155,6 +191,7 @@ static void mark_best(const struct result_table *table,
     const struct table_cell *best = NULL;
     double highest = -HUGE_VAL;
     size_t results = 0;
+    size_t most_runs = most_runs_of(rivals);
     for (size_t i = 0; i < rivals->len; i++) {
         const struct table_cell *cell = rivals->ptr[i];
         double score = cell_direction(table, cell, name) * table_cell_value(cell, name);
@@ -166,16 +203,20 @@ static void mark_best(const struct result_table *table,
             return;
         }
         results++;
-        best = score > highest ? cell : best;
-        highest = fmax(highest, score);
+        int order = best != nullptr ? standing_cmp(cell, best, most_runs) : -1;
+        if (order < 0 || (order == 0 && score > highest)) {
+            best = cell;
+            highest = score;
+        }
     }
     for (size_t i = 0; results > 1 && best != NULL && i < rivals->len; i++) {
         json_t *entry = table_entry(table, entries, rivals->ptr[i]);
         double distance =
             fabs(table_cell_value(rivals->ptr[i], name) - table_cell_value(best, name));
-        if (distance <= RESULT_TIE_TOLERANCE * fabs(highest)
-            || str_eq(printed_mean(entry),
-                      printed_mean(table_entry(table, entries, best)))) {
+        if (standing_cmp(rivals->ptr[i], best, most_runs) == 0
+            && (distance <= RESULT_TIE_TOLERANCE * fabs(highest)
+                || str_eq(printed_mean(entry),
+                          printed_mean(table_entry(table, entries, best))))) {
             json_put_bool(entry, "best", true);
         }
     }

@@ -2,6 +2,7 @@
 /* table_notes.c – the caption of a table of results, and notes on what it lacks. */
 #include "store/query/results/table.h"
 
+#include "base/minmax.h"
 #include "core/matrix_tags.h"
 #include "core/spec/point.h"
 #include "core/vocabulary.h"
@@ -29,8 +30,7 @@ static struct survey survey_cells(struct result_table *table)
         if (best == NULL) {
             continue;
         }
-        table->usual_runs =
-            best->results > table->usual_runs ? best->results : table->usual_runs;
+        table->usual_runs = MAX_OF(best->results, table->usual_runs);
         survey.has_confirmed |= best->is_confirmed;
         survey.has_unconfirmed |= !best->is_confirmed;
         survey.has_mean |= !best->uses_median;
@@ -221,7 +221,7 @@ static bool is_outside(struct store_reader *reader,
 {
     AUTO_JSON json_t *shown = json_object();
     AUTO_FREE double *x = mem_alloc_array(space->len + 1, sizeof *x);
-    struct err err = { 0 };
+    struct err err = {};
     put_chosen_params(reader, shown, trial->key);
     return point_from_json(space, json_object_get(shown, "params"), x, &err) != ERR_OK;
 }
@@ -235,7 +235,7 @@ static struct space *edited_space(struct db *db, uint64_t sweep)
         mem_free(text);
         text = col_i64(row, 0) > 1 ? mem_strdup(col_text(row, 3)) : NULL;
     }
-    return columns_space_of(text, sweep_rules_read(db, sweep));
+    return columns_space_of(text);
 }
 
 /* Its outcome is only that of its own run, and `exclude` refuses unfinished trials. */
@@ -278,7 +278,7 @@ static void note_outside(struct result_table *table,
 static void note_edits(struct result_table *table)
 {
     const struct result_set *set = &table->set;
-    CLEANUP(map_u64_fini) struct map_u64 selected = { 0 };
+    CLEANUP(map_u64_fini) struct map_u64 selected = {};
     for (size_t i = 0; table->selects && i < set->results.cells.len; i++) {
         const struct configuration *best = set->results.cells.ptr[i]->best;
         for (size_t k = 0; best != NULL && k < best->runs.len; k++) {

@@ -62,7 +62,7 @@ is_visible(const struct policy *policy, const struct principal *who, struct stmt
     bool of_model = !col_is_null(row, COL_MODEL_ID);
     if (!of_model && col_is_null(row, COL_EXPERIMENT)) {
         return col_is_null(row, COL_MODEL)
-                   ? policy_may(policy, who, MAY_ADMIN, (struct policy_target){ 0 })
+                   ? policy_may(policy, who, MAY_ADMIN, (struct policy_target){})
                    : policy_reads_all(policy, who); /* deleted before schema 9 */
     }
     const struct policy_target target = {

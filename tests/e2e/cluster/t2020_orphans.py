@@ -40,7 +40,7 @@ def killed(lab):
     lab.write("tree.py", TREE)
     path = lab.write("sweep.yaml", f"""sweep: 1
 name: tree
-command: [python3, tree.py, {lab.path('pids')}]
+command: [python3, tree.py, {lab.path('pids')}, "{{x}}"]
 objective: {{metric: value, goal: max}}
 space: {{x: {{int: [1, 2]}}}}
 search: {{sampler: grid}}

@@ -9,7 +9,7 @@ from lab import equal, main, process_alive, wait_for
 SWEEP = """sweep: 1
 name: {name}
 command: [sh, -c, {script!r}]
-objective: {{metric: {metric}, goal: min}}
+objective: {{metric: {metric}, goal: min}}  # reads WINNOW_PARAMS
 space: {{x: {{int: [1, {last}]}}}}
 search: {{sampler: grid}}
 {more}
@@ -63,8 +63,8 @@ def cheapest_trial(lab):
 SMI = """#!/bin/sh
 echo $$ >>{folder}/smi.pid
 case $1 in --query-gpu=*)
-    echo "0, GPU-aaaa, 10, 100, 1000, 50"
-    echo "1, GPU-bbbb, 90, 500, 1000, [N/A]"
+    echo "0, GPU-aaaa, 10, 100, 1000, 50, Default"
+    echo "1, GPU-bbbb, 90, 500, 1000, [N/A], Default"
 esac
 """
 

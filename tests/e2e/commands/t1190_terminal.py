@@ -53,7 +53,7 @@ def steering(text):
 def hostile_text(lab):
     """Names and values of tags, output of trials, and words of the command line."""
     lab.write("say.py", f"print({HOSTILE!r}); print('\\x1b[31mred\\x1b[0m'); print('value=1')\n")
-    sweep = grid("hostile", 2, 1, "python3 say.py") + "tags: " + json.dumps(
+    sweep = grid("hostile", 2, 1, "python3 say.py {x}") + "tags: " + json.dumps(
         {"plain": "caf\u00e9", "key" + HOSTILE: "x", "value": HOSTILE, "lines": f"a\n{HOSTILE}"})
     lab.winnow("run", lab.write("sweep.yaml", sweep), env={"PYTHONIOENCODING": "utf-8"})
     for args in (["show", "last"], ["show", "last", "-o", "json"], ["show", "last", "-o", "csv"],

@@ -10,7 +10,7 @@ from lab import Lab, equal
 SWEEP = """sweep: 1
 name: s
 command: [sh, -c, "echo loss={a}; test {n} -lt 5"]
-objective: {metric: loss}
+objective: {metric: loss}  # reads WINNOW_PARAMS
 space:
   a: {float: [0, 1]}
   n: {int: [1, 5]}

@@ -25,7 +25,9 @@ INVALID = ["budgte: {}", "budget: {trails: 5}", "budget: {trials: many}", "objec
 
 def the_program_has_every_page(lab):
     listed = [line.split()[0] for line in lab.winnow("docs").out.splitlines()]
-    equal(sorted(listed), sorted(str(p.relative_to(DOCS))[:-3] for p in DOCS.rglob("*.md")))
+    pages = [str(page.relative_to(DOCS))[:-3] for page in DOCS.rglob("*.md")]
+    equal(sorted(listed), sorted([*pages, "CHANGELOG"]))
+    equal(lab.winnow("docs", "../CHANGELOG.md").out, Path(repo("CHANGELOG.md")).read_text())
     for name in ("guides/gpus", "gpus", "../guides/gpus.md#memory", "docs/guides/gpus.md"):
         equal(lab.winnow("docs", name).out, (DOCS / "guides/gpus.md").read_text())
     lab.fails("docs", "gpsu", says="no page 'gpsu'")

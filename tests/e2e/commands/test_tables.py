@@ -11,7 +11,7 @@ from terminal import Terminal
 SWEEP = """sweep: 1
 name: s
 command: [sh, -c, "test {n} -lt 4 && echo loss={lr}"]
-objective: {metric: loss}
+objective: {metric: loss}  # reads WINNOW_PARAMS
 space:
   lr: {float: [1e-4, 1], scale: log}
   n: {int: [1, 4]}

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Commands give programs the GPUs that the user means."""
 
+import json
+import os
 import sys
 
 from lab import equal, main
@@ -77,6 +79,57 @@ def init_observes_the_gpu(lab):
     assert "no GPU is free" in failed.err, failed
 
 
+def a_plain_file_gets_what_its_program_needs(lab):
+    machine(lab)
+    show = "import os; print('sees', os.environ['CUDA_VISIBLE_DEVICES'].replace(',', '+') + '.')"
+    lab.write("plain.py", TRAIN % show)
+    lab.write("model.py", "def place(): return torch.accelerator.current_accelerator()\n")
+    lab.write("train.py", TRAIN % (show + "; import model"))
+    lab.write("torchrun", '#!/bin/sh\nshift 2\nexec python3 "$@"\n')
+    text = ("sweep: 1\nname: s\ncommand: %s --lr {lr}\nobjective: {metric: val_loss}\n"
+            "space: {lr: {float: [0, 1]}}\nbudget: {trials: 1}\n")
+    for command, options, seen in (
+            ("python3 plain.py", (), ""), ("python3 plain.py", ("--gpus", "2"), "2"),
+            ("python3 train.py", ("--set", "run.resources.gpus=0"), ""),
+            ("sh torchrun --nproc_per_node 2 train.py", (), "0+1"),
+            ("sh torchrun --nproc-per-node 8 train.py", (), "0+1+2+3"),
+            ("sh -c 'python3 plain.py >/dev/null && python3 train.py' sh", (), "0"),
+            ("python3 train.py", (), "0")):
+        lab.write("s.yaml", text % command)
+        lab.winnow(*RUN, "--new", *options)
+        assert f"sees {seen}." in lab.winnow("logs", "s/0").out, command
+    lab.winnow(*RUN)
+    lab.env["CUDA_VISIBLE_DEVICES"] = ""
+    lab.winnow(*RUN)
+    del lab.env["CUDA_VISIBLE_DEVICES"]
+    equal(len(json.loads(lab.winnow("ls", "-o", "json").out)), 7)
+    equal(json.loads(lab.winnow("show", "s", "-o", "json").out)["revision"], 1)
+    lab.winnow("edit", "s", "s.yaml")
+    assert "gpus: 1" in json.loads(lab.winnow("show", "s", "-o", "json").out)["text"]
+    lab.write("p.yaml", text % "python3 train.py" + "pools: [{kind: slurm}]\n")
+    assert "run.resources.gpus=1" in lab.winnow("plan", "p.yaml").err
+
+
+def attempts_have_their_own_port(lab):
+    lab.write("deepspeed", "#!/bin/sh\necho $MASTER_PORT $PET_MASTER_PORT $@; echo loss=1\n")
+    os.chmod(lab.path("deepspeed"), 0o755)
+    lab.write("s.yaml", """sweep: 1
+name: s
+command: ./deepspeed {port} {x}
+objective: {metric: loss}
+space: {x: [a, b]}
+search: {sampler: grid}
+""")
+    lab.winnow(*RUN)
+    lines = [lab.winnow("logs", f"s/{trial}").out.split() for trial in (0, 1)]
+    for port, *others in lines:
+        equal(others[:3], [port, f"--master_port={port}", port])
+    assert lines[0][0] != lines[1][0], lines
+    lab.env["MASTER_PORT"] = "7"
+    lab.winnow(*RUN, "--new", "--set", "space.port=[9]")
+    equal(lab.winnow("logs", "s/0").out.split()[:4:3], ["7", "9"])
+
+
 def processes_get_a_gpu_each(lab):
     gpus = machine(lab)
     lab.write("tune.py", """import sys, mock_gpus, winnow
@@ -111,4 +164,5 @@ def convert_keeps_the_keys_of_nni(lab):
 
 
 main(a_missing_device_is_refused, the_cause_is_the_cuda_error, resume_keeps_the_restriction,
-     processes_get_a_gpu_each, convert_keeps_the_keys_of_nni, init_observes_the_gpu)
+     processes_get_a_gpu_each, convert_keeps_the_keys_of_nni, init_observes_the_gpu,
+     a_plain_file_gets_what_its_program_needs, attempts_have_their_own_port)

@@ -160,25 +160,29 @@ def script_chooses_gpu_0(lab):
         equal(len(re.findall("used GPU 0, which was not assigned", run.out + run.err)), 1, run)
 
 
-def fraction_is_suggested_if_more_could_run(lab):
-    Gpus(lab, 2)
-    for slots, expected in (("4", ["0.33"]), ("2", [])):
-        run = lab.winnow(*sweep(lab, "allocate(5000); wait_for_samples(2)", 4, name=f"s{slots}"),
-                         "--cpus", "16", "--slots", slots, *OFTEN)
-        equal(re.findall(r"set run.resources.gpus to (0\.\d+)", run.out + run.err), expected, run)
-        assert "not assigned" not in run.out + run.err, run
+def auto_adds_a_trial_to_a_gpu(lab):
+    """The first trial ends only after the second has started."""
+    Gpus(lab, 1)
+    body = """allocate(2000)
+while count('log') < 2:
+    print('loss=9', flush=True)
+    time.sleep(0.1)"""
+    run = lab.winnow(*sweep(lab, body, 2, gpus="auto"), *OFFER, *OFTEN)
+    equal(results(lab), {0: 1, 1: 2})
+    assert "2 trials share each GPU" in lab.winnow("explain", "s").out
+    assert "not assigned" not in run.out + run.err, run
 
 
 def nvidia_smi_hangs(lab):
     Gpus(lab).set("hanging")
     lab.winnow(*sweep(lab, "", 2, gpus=0, name="cpu"), *OFFER)
     equal(lab.lines("gpus/calls"), [])
-    lab.winnow(*sweep(lab, "allocate(8000)", 4), *OFFER)
+    equal(lab.start(*sweep(lab, "allocate(8000)", 4), *OFFER).wait(deadline_s=120), 0)
     equal(len(results(lab)), 4)
     wait_for("nvidia-smi to exit", lambda: not any(map(process_alive, lab.lines("gpus/calls"))))
 
 
-main(script_chooses_gpu_0, fraction_is_suggested_if_more_could_run, nvidia_smi_hangs,
+main(script_chooses_gpu_0, auto_adds_a_trial_to_a_gpu, nvidia_smi_hangs,
      named_gpus_are_always_used,
      a_full_named_gpu_loses_no_point, trials_are_not_colleagues, colleague_and_desktop,
      hidden_colleague_arrives_and_leaves, broken_gpu, idle_gpus_are_used_first,

@@ -122,5 +122,26 @@ def shows_the_current_mlruns(lab):
     equal(len(list(pathlib.Path(lab.path("cache")).glob("winnow/imports/*.done"))), 2)
 
 
+def shows_artifacts_where_they_are(lab):
+    coordinator = lab.start("coordinator", "--http", "127.0.0.1:0")
+    coordinator.wait_out("http://")
+    direct = re.search(r"http://[\d.:]+", coordinator.out()).group()
+    logged = new_run(direct)
+    curl(f"{direct}/api/2.0/mlflow-artifacts/artifacts/0/{logged}/artifacts/d/x", "-X", "PUT",
+         "-d", "content")
+    equal(coordinator.end(), 0)
+    mlruns = pathlib.Path(lab.path("mlruns"))
+    lab.winnow("export", "--mlflow", str(mlruns))
+    before = {path: path.stat().st_ctime_ns for path in mlruns.rglob("*")}
+    ui, url = serve(lab, str(mlruns))
+    equal(json.loads(curl(f"{url}{API}artifacts/list?run_id={logged}&path=d"))["files"],
+          [{"path": "d/x", "is_dir": False, "file_size": 7}])
+    equal(curl(f"{url}/get-artifact?run_uuid={logged}&path=d/x"), "content")
+    equal(ui.end(), 0)
+    equal({path: path.stat().st_ctime_ns for path in mlruns.rglob("*")}, before)
+    equal([path.is_symlink() for path in pathlib.Path(lab.path("cache")).rglob("artifacts/??/*")],
+          [True])
+
+
 main(same_as_the_coordinator, follows_a_new_home, changes_without_a_coordinator,
-     shows_the_current_mlruns, takes_a_token)
+     shows_the_current_mlruns, shows_artifacts_where_they_are, takes_a_token)

@@ -16,7 +16,7 @@ SCRIPTS = os.path.join(SOURCE, "packaging", "completion")
 SWEEP = """sweep: 1
 name: digits
 command: echo loss={x}
-objective: {metric: loss}
+objective: {metric: loss}  # reads WINNOW_PARAMS
 space: {x: {float: [0, 1]}, opt: [sgd, adam]}
 budget: {trials: 3}
 """

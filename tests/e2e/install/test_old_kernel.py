@@ -14,7 +14,7 @@ OLD = [os.path.join(BUILD, "tests", "bin", "old_kernel")]
 SWEEP = """sweep: 1
 name: old
 command: {command}
-objective: {{metric: loss}}
+objective: {{metric: loss}}  # reads WINNOW_PARAMS
 space: {{x: {{float: [0, 1]}}}}
 budget: {{trials: {trials}}}
 run: {{time_limit: {limit}, grace: 1s}}

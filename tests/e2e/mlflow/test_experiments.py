@@ -45,8 +45,7 @@ def everything_is_in_it(lab):
     # Another process continues the sweep, and reads the experiment from the store.
     lab.winnow("confirm", "s", "--repeats", "2", *LOCAL)
     equal(seen_by(lab, "s/0.3")["variables"], {"MLFLOW_EXPERIMENT_ID": "1"})
-    # Agents of earlier releases create runs and models in the default experiment.
-    lab.winnow("reproduce", "s/0", *LOCAL, env={"LOG_TO": "0"})
+    lab.winnow("reproduce", "s/0", *LOCAL)
     equal(experiments_used(lab), dict.fromkeys(experiments_used(lab), [1]))
     equal(sql(lab, "SELECT count(*) FROM logged_models"), [(5,)])
     equal({(s["experiment_id"], s["experiment"]) for s in lab.json("ls")}, {("1", name)})

@@ -175,7 +175,7 @@ def check_own_libraries(lab, image):
     image.layer(2).extractall(lab.path("own"))
     top = os.path.realpath(lab.path("own/opt/winnow"))
     with open(repo("base/sys/lazy.def")) as file:
-        lazy = " ".join(re.findall(r'"(lib\w+\.so\.\d+)"', file.read()))
+        lazy = " ".join(re.findall(r'true, "(lib\w+\.so\.\d+)"', file.read()))
     listing = subprocess.check_output([top + "/winnow"],
                                       env={"LD_TRACE_LOADED_OBJECTS": "1", "LD_PRELOAD": lazy})
     equal(sorted(re.findall(re.escape(top) + r"/lib/(\S+)", listing.decode())),

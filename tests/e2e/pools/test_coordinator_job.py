@@ -64,8 +64,9 @@ def check_scancel(lab, slurm):
 
 def check_crash_loop_is_bounded(lab, slurm):
     os.remove(lab.path("go"))
+    earlier = len(coordinator_pids(lab))  # a pool's job may have taken over in place of one
     lab.winnow(*RUN[:2], "--new", *RUN[2:])
-    await_coordinator(lab, 4)
+    await_coordinator(lab, earlier + 1)
     # A pool's job that starts just after the crash would take over, and reset the count.
     wait_for("the trial", lambda: len(lab.lines("starts")) == 3)
     state = "home/launch.d/" + lab.json("show", "s")["id"]

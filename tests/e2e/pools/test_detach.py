@@ -37,6 +37,22 @@ def returns_attaches_and_finishes(lab):
     assert "best trial" in lab.winnow("run", "s.yaml", "--http", "none", "--detach").out
 
 
+def an_old_launch_file_is_converted(lab):
+    lab.write("s.yaml", grid("s", 2, 1, WAITS))
+    pid, _ = detach(lab, "--slots", "1")
+    os.kill(pid, signal.SIGTERM)
+    wait_for("the command to exit", lambda: not process_alive(pid))
+    sweep = lab.json("show", "s")["id"]
+    state, old = lab.path(f"home/launch.d/{sweep}"), lab.path("home/launch.json")
+    os.rename(state, old)
+    os.unlink(lab.path(f"home/launches/{sweep}"))
+    lab.write("go", "")
+    pid, _ = detach(lab)
+    wait_for("the command to exit", lambda: not process_alive(pid))
+    equal((lab.state("s"), os.path.exists(old), os.path.exists(state)), ("finished", False, True))
+    assert '"--slots"' in lab.read(f"home/launch.d/{sweep}"), "the place is kept"
+
+
 def stays_for_a_later_sweep(lab):
     lab.write("s.yaml", grid("s", 1, 1, WAITS))
     pid, _ = detach(lab)
@@ -161,5 +177,5 @@ def running_locally_cancels_the_jobs(lab):
 main(each_sweep_remembers_its_pool, running_locally_cancels_the_jobs,
      returns_attaches_and_finishes, stays_for_a_later_sweep, errors_reach_the_terminal,
      jobs_outlive_the_terminal, stop_cancels_jobs_without_a_coordinator,
-     a_backup_remembers_the_pool,
+     a_backup_remembers_the_pool, an_old_launch_file_is_converted,
      local_home_is_converted_for_a_job, home_is_readable_before_a_script_starts)

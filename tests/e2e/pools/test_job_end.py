@@ -43,7 +43,7 @@ def submit(lab, program, run="", read="best", lease="30s"):
     path = lab.write("sweep.yaml", f"""sweep: 1
 name: c
 command: [bash, {write(lab, "train.sh", program)}]
-objective: {{metric: loss, read: {read}}}
+objective: {{metric: loss, read: {read}}}  # reads WINNOW_PARAMS
 space: {{x: {{float: [0, 1]}}}}
 budget: {{trials: 1}}
 run: {{checkpoint: {{path: {lab.path("shared")}}}, {run}}}

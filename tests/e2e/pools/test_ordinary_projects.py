@@ -160,14 +160,12 @@ def the_same_everywhere(make):
                 printed = run(lab, project, site=where)
             equal(values(lab), {4: 28, 1: 7, 3: 21}, case)
             fetch = re.search(r"^  winnow (artifacts .*)", printed, re.M)
-            equal(bool(fetch), bool(where), f"a command for the files of {case}")
-            if not interrupt:
-                equal("'out/model.pt' was overwritten" in printed, not where, case)
+            assert fetch and "was overwritten" not in printed, f"{case}: {printed}"
             if where:
                 equal(files(lab), {x: ["out/model.pt"] for x in (4, 1, 3)}, case)
-                lab.winnow(*shlex.split(fetch.group(1)))
-                equal(lab.read("best/winnow-files/out/model.pt"), "7", case)
-                os.unlink(lab.path("best/winnow-files/out/model.pt"))
+            lab.winnow(*shlex.split(fetch.group(1)))
+            equal(lab.read("best/winnow-files/out/model.pt"), "7", case)
+            os.unlink(lab.path("best/winnow-files/out/model.pt"))
 
     test.__name__ = make.__name__
     return test
@@ -324,7 +322,7 @@ def test_which_checkpoints_are_kept(lab):
     for options, keep, site, xs in (
             (local, "", None, (4, 1, 3)),
             ((), "", None, (4, 1, 3)),
-            (shared, "keep_files: {best: 2}", Site(lab.path("site")).build(), (1, 3)),
+            (shared, "keep_files: {best: 2, others: 0B}", Site(lab.path("site")).build(), (1, 3)),
             (shared, "keep_files: false", None, (1,)),
             (local, "keep_files: {size: 0B}", None, ())):
         write_project(lab, "p", f"env A={{checkpoint_dir}} {PYTHON} train.py", SAVE.format(size=1),
@@ -382,7 +380,7 @@ def test_workflow_with_a_link(lab):
     for target, runs in (("a", True), ("a", False), ("b", True)):
         os.symlink(lab.path(target), lab.path("p/data"))
         done = lab.winnow("run", "p/w.yaml", "--http", "none")
-        equal("wrote 'seen'" in done.err, runs, str(done))
+        equal("wrote 1 file" in done.err, runs, str(done))
         os.unlink(lab.path("p/data"))
 
 

@@ -286,6 +286,20 @@ def warnings_are_no_data(lab: Lab) -> None:
     equal(pool.ask(2), "3")
 
 
+def daemons_do_not_block(lab: Lab) -> None:
+    """Each command of the batch system leaves one behind, with its standard streams closed."""
+    pool = Pool(lab, "slurm")
+    stay = lab.write("stay", "")
+    for name in "squeue", "qstat", "bjobs", "condor_q", "kubectl", "curl":
+        os.chmod(lab.write("daemons/" + name, f"#!/bin/sh\nwhile [ -e {stay} ]; do sleep 0.1; done "
+                           "</dev/null >/dev/null 2>&1 &\necho down >&2; exit 1\n"), 0o755)
+    for kind in "slurm", "srun", "pbs", "lsf", "sge", "htcondor", "kubernetes", "ray":
+        pool.program = repo("packaging", "pools", kind)
+        assert "down" in pool.call("look", NAME % 1, status=1, WINNOW_ID_1="5",
+                                   PATH=lab.path("daemons") + ":" + lab.env["PATH"]).stderr, kind
+    os.unlink(stay)
+
+
 def grid_engine_suspends_without_ending_the_agent(lab: Lab) -> None:
     pool = Pool(lab, "sge")
     agent = lab.write("agent", "#!/bin/sh\nkill -USR1 $$ && echo alive\n")
@@ -318,6 +332,8 @@ def slurm_resources(lab):
          ["4001M", "tmp:5,gpu:a100:2"]),
         ((), {"SBATCH_GPUS": "v100:1", "SBATCH_MEM_PER_CPU": "1"}, ["4001M", "gpu:v100:2"]),
         ((), {"SBATCH_GRES": "gpu:1", "WINNOW_GPUS": "0"}, ["4001M", "gpu:1"]),
+        (("--gres=shard:1",), {}, ["4001M", "shard:1"]),
+        ((), {"SBATCH_GRES": "tmp:5,mps:50"}, ["4001M", "tmp:5,mps:50"]),
         (("--gres", "tmp:5"), {}, ["4001M", "tmp:5,gpu:2"]),
         (("--gpus=2", "--mem-per-cpu=1G"), {}, [None, None])]
     for number, (args, env, asked) in enumerate(cases, 1):
@@ -640,6 +656,9 @@ J7 22026-12-24T00:50:14Zb waits "OOMKilled" %!q(<nil>)
 
 
 def ssh(lab):
+    def logins():
+        return [call for call in site.calls() if "-O" not in call]
+
     pool, site = Pool(lab, "ssh"), Site(lab.path("site"))
     lab.write("stay", "")
     told = nasty(random.Random(SEED))
@@ -652,11 +671,18 @@ def ssh(lab):
     os.unlink(lab.path("missing"))
     site.forget_calls()
     lab.write("share/winnow/lib/LICENCES", "")  # where a wheel has its libraries
+    os.chmod(lab.write("counting/gzip", f'#!/bin/sh\n[ "$1" = -d ] || echo >>{lab.path("packed")}\n'
+                                        f'exec {shutil.which("gzip")} "$@"\n'), 0o755)
+    pool.env["PATH"] = lab.path("counting") + ":" + pool.env["PATH"]
+    assert pool.refused(1, WINNOW_POOL_HOSTS="dead").startswith("dead: ")
+    site.forget_calls()
+    lab.write("packed", "")
     ids = [pool.ask(number, "-p", "2222") for number in (1, 2, 3)]
     assert glob.glob(lab.path("site/hosts/a/*/program-*/lib/LICENCES")), "no libraries copied"
     equal([name.split("/")[0] for name in ids], ["a", "b", "a"], "one a host, then the others")
     pids = [int(name.split("/")[1]) for name in ids]
-    equal(sum("tar" in " ".join(call) for call in site.calls()), 2, "copies of the program")
+    equal([call[-2] for call in logins()], ["a", "b", "a"], "logins")
+    equal(len(lab.lines("packed")), 1, "archives")
     assert "}$x" not in json.dumps(site.calls()), "a key on a command line"
     lines = wait_for("an agent", lambda: lab.lines("started")[4:] and
                      lab.read("started").split("\n"))
@@ -702,7 +728,20 @@ def ssh(lab):
     equal(len(tunnels()), 1, "tunnels")
     os.kill(int(pid), 9)
     wait_for("another tunnel", lambda: pool.look(6)[6][0] == "runs" and len(tunnels()) == 2)
+
+    # A connected agent needs no login once its sweep is noted, nor does an end that `back` saw.
+    os.makedirs(glob.glob(lab.path("site/hosts/c/*/1"))[0] + "/agent/sweeps/s")
+    site.forget_calls()
+    for agent, count in ("connected", 1), ("connected", 1), ("lost", 2):
+        equal(pool.look(6, WINNOW_AGENT_6=agent)[6][0], "runs")
+        equal(len(logins()), count, "logins")
+    pid = int(pool.look(6)[6][1].split("/")[1])
+    os.kill(pid, 15)  # on a busy machine, it might take longer than `back` waits
+    wait_for("its end", lambda: not process_alive(pid))
+    site.forget_calls()
     pool.back(6)
+    equal(pool.look(6)[6][0], "ended")
+    equal(len(logins()), 1, "logins")
     wait_for("nothing to be left", lambda: not os.listdir(lab.path("site/hosts/c")))
 
 
@@ -725,7 +764,7 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
      kubernetes_container, kubernetes_stays_in_its_context, kubernetes_names_missing_rights,
      kubernetes_security_policy, kubernetes_states,
      only_final_states_end_a_job, states_of_grid_engine_and_htcondor,
-     ends_for_memory_are_marked, warnings_are_no_data,
+     ends_for_memory_are_marked, warnings_are_no_data, daemons_do_not_block,
      grid_engine_suspends_without_ending_the_agent,
      slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm,
      lsf_forgets, checks_leave_no_job, pbs_details, excluded_nodes, job_arrays, job_steps,

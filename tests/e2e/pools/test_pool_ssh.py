@@ -18,7 +18,7 @@ from ssh_hosts import MARK, SECOND_PORT, SshHosts, enter
 SWEEP = """sweep: 1
 name: hosts
 command: [sh, trial.sh]
-objective: {{metric: loss, goal: min}}
+objective: {{metric: loss, goal: min}}  # reads WINNOW_PARAMS
 space: {{n: {{int: [1, {trials}]}}}}
 search: {{sampler: grid}}
 {more}
@@ -134,7 +134,7 @@ def test_agent_is_told_to_leave(lab):
         wait_for_save(a)
         # No other job can start there, because the program can be neither run nor copied.
         os.chmod(*glob.glob(a.var_tmp + "/winnow-*/program-*/winnow"), 0o600)
-        profile = lab.write(a.home + "/.bashrc", "[[ $BASH_EXECUTION_STRING != *tar* ]] || exit")
+        profile = lab.write(a.home + "/.bashrc", "[[ $BASH_EXECUTION_STRING != *@arch* ]] || exit")
         agent, = [pid for pid, line in a.processes().items() if "/winnow agent " in line]
         os.kill(agent, signal.SIGTERM)
         check_resumed(lab, command, b, 5)
@@ -295,7 +295,7 @@ def test_drained_host(lab):
         site.configure(f"Host first\n  HostName {a.address}\n")
         trial = "echo on $(uname -n); until [ -e ~/go ]; do sleep 0.1; done; echo loss=1"
         project(lab, trial, 4, "")
-        command = start(lab, "first,b", "--set", "slots=1", "--set", "idle=1s")
+        command = start(lab, "first,b", "--set", "slots=1", "--set", "idle=10s")
         wait_for("both hosts", lambda: logged(lab, "on a") and logged(lab, "on b"))
         assert "1 trial still runs" in lab.winnow("drain", "first").out
         lab.write(a.home + "/go", "")

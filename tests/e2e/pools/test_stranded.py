@@ -27,7 +27,7 @@ SWEEP = """sweep: 1
 name: s
 command: [sh, train.sh]
 project: {package: false}
-objective: {metric: loss}
+objective: {metric: loss}  # reads WINNOW_PARAMS
 space: {x: {float: [0, 1]}}
 budget: {trials: 1}
 run: {checkpoint: {path: saved}}

@@ -19,7 +19,7 @@ def sweep(lab, run="", script="echo value={x}", name="s", trials=1):
     lab.write(name + ".yaml", f"""sweep: 1
 name: {name}
 command: [sh, -c, {json.dumps(script)}]
-objective: {{metric: value, goal: max}}
+objective: {{metric: value, goal: max}}  # reads WINNOW_PARAMS
 space: {{x: {{int: [1, 3]}}}}
 search: {{sampler: grid}}
 budget: {{trials: {trials}}}
@@ -112,13 +112,14 @@ def raised_budget(lab):
     equal(lab.json("show", "s")["interrupted"], True, "the released field")
 
 
-def hidden_gpu(lab):
-    for devices, more, warnings in (("1", "", 1), ("", "", 0), ("1", GPU, 0),
-                                    ("1", "resources: {gpus: 0}", 0)):
-        sweep(lab, more)
+def inferred_gpu(lab):
+    lab.write("t.py", "device = 'cuda'\nprint('value=1')\n")
+    for devices, more, notes in (("1", "", 1), ("", "", 0), ("1", GPU, 0),
+                                 ("1", "resources: {gpus: 0}", 0)):
+        sweep(lab, more, "python3 t.py {x}")
         for words in (["plan"], ["run", "--new", "--http", "none"]):
             said = lab.winnow(*words, "s.yaml", env={"CUDA_VISIBLE_DEVICES": devices}).err
-            equal(said.count("run.resources.gpus"), warnings, said)
+            equal(said.count("run.resources.gpus"), notes, said)
 
 
 def drafts_request_a_gpu(lab):
@@ -165,6 +166,12 @@ def account(lab):
     equal(found["cpu_hours"], 10 * len(os.sched_getaffinity(0)), "the stand-in limits no CPUs")
     assert "80% of the allocation was wasted, mostly in jobs without" in lab.winnow("show", "s").out
     assert "lower --max-jobs" not in lab.winnow("show", "s").out
+    with sqlite3.connect(lab.path("home", "store.db")) as db:  # The idle time precedes the trials.
+        db.execute(f"UPDATE attempts SET start_ms = start_ms + {7 * hour}, "
+                   f"end_ms = end_ms + {7 * hour}")
+    db.close()
+    out = lab.winnow("show", "s").out
+    assert "70% idle" in out and "wasted" not in out, out
     with sqlite3.connect(lab.path("home", "store.db")) as db:
         db.execute("DELETE FROM attempts WHERE exit_status = 0")
     db.close()
@@ -173,4 +180,4 @@ def account(lab):
 
 
 main(request_that_no_agent_meets, gpu_of_another_command, queued_coordinator, refused_request,
-     failing_polls, raised_budget, hidden_gpu, drafts_request_a_gpu, account)
+     failing_polls, raised_budget, inferred_gpu, drafts_request_a_gpu, account)

@@ -208,6 +208,7 @@ CONTROLLING = [
     *[Error(f"{CONTINUE} [{option} 0]", f"{option} is '0'")
       for option in ["--log-age", "--log-limit"]],
     TestedIn("artifacts [--into]", "e2e/programs/test_shared_files.py:test_prepared_data"),
+    TestedIn("artifacts [--model]", "e2e/recovery/test_trial_model.py:loss_of_model"),
     TestedIn("confirm [--current]", "e2e/programs/test_config.py:test_changed_code"),
     TestedIn("reproduce [--current]", "e2e/sweeps/t6600_reproduce.py:edited_file"),
 ]

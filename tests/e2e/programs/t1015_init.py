@@ -117,8 +117,8 @@ def wandb(lab):
     for verb in ("plan", "run"):
         lab.fails(verb, "wandb.yaml", says=["a W&B sweep", "winnow convert wandb.yaml"])
     result = lab.winnow("convert", "wandb.yaml")
-    assert "bell: normal distribution" in result.err, result
-    assert "# - bell: normal distribution" in result.out, result
+    assert "bell: {float: [70.0, 130.0], normal: [100.0, 10.0]}" in result.out, result
+    assert "{choice: [8, 16], weights: [2, 1]}" in result.out, result
     plan = lab.json("plan", lab.write("new.yaml", result.out))
     for text in ("goal: max", "sampler: random", "pruner: asha, min: 3", "max: 27", "keep_files",
                  "freeze: true"):

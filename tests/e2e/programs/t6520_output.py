@@ -68,7 +68,7 @@ for step in range(1, 20001):
 def many_that_never_stop(lab):
     """Four streams that always have a line more are read to their ends, by turns."""
     lab.write("chatty.py", CHATTY)
-    path = lab.write("s.yaml", grid("chatty", 2, 1, "python3 chatty.py"))
+    path = lab.write("s.yaml", grid("chatty", 2, 1, "python3 chatty.py {x}"))
     lab.winnow("run", path, "--slots", "2")
     for number in (0, 1):
         trial = lab.json("show", f"last/{number}")
@@ -174,7 +174,7 @@ os._exit(0)
 def held_back(lab):
     """Where a program has a buffer of its own, the log and `run` say why nothing came."""
     lab.write("held.py", HELD_BACK)
-    run = lab.winnow("run", lab.write("s.yaml", grid("held", 2, 1, "python3 held.py")),
+    run = lab.winnow("run", lab.write("s.yaml", grid("held", 2, 1, "python3 held.py {x}")),
                      "--slots", "2")
     equal(run.err.count("all values of 'value' arrived when the program exited"), 1, run)
     for number in (0, 1):

@@ -15,12 +15,13 @@ SPACE = """
 RUN = ("--http", "none", "--slots", "1")
 
 
-def sweep(lab, command, space=SPACE, more="", metric="loss", trials=4):
+def sweep(lab, command, space=SPACE, more="", metric="loss", trials=4, checked=False):
+    unchecked = "" if checked else "  # reads WINNOW_PARAMS"
     return lab.write("s.yaml", f"""sweep: 1
 name: s
 command: {command}
 objective: {{metric: {metric}}}
-budget: {{trials: {trials}}}
+budget: {{trials: {trials}}}{unchecked}
 space: {space}
 {more}
 """)
@@ -151,7 +152,7 @@ def the_trial_has_the_steps_of_the_sweep(lab):
 
 
 def trials_with_different_series_draw_a_warning(lab):
-    lab.write("t.sh", 'echo "[train] epoch 1 loss=0.$1"\n'
+    lab.write("t.sh", 'echo "[test] epoch 1 loss=0.$1"\n'
                       'if [ "$1" -gt 1 ]; then echo "[val] epoch 1 loss=$1"; fi')
     for values, warns in ("[2, 3]", False), ("[1, 2]", True):
         file = sweep(lab, "sh t.sh {n}", f"{{n: {{choice: {values}}}}}", "search: {sampler: grid}")
@@ -159,6 +160,22 @@ def trials_with_different_series_draw_a_warning(lab):
         equal("mixed" in lab.json("show", "last")["warnings"], warns)
         for text in (result.out, lab.winnow("explain", "last").out):
             equal("ranked on different series" in one_line(text), warns, text)
+
+
+def a_trial_without_validation_is_excluded(lab):
+    lab.write("t.sh", 'echo "[train] epoch 1 loss=0.$1"\n'
+                      'if [ "$1" -gt 2 ]; then echo "[val] epoch 1 loss=$1"; fi')
+    for values, best in ("[1, 3]", 3), ("[3, 1]", 3), ("[2, 1]", 0.1):
+        file = sweep(lab, "sh t.sh {n}", f"{{n: {{choice: {values}}}}}", "search: {sampler: grid}")
+        lab.winnow("run", file, "--new", "--set", "budget.trials=1", *RUN)
+        result = lab.winnow("run", file, *RUN)
+        equal(lab.json("best", "last")["value"], best)
+        equal("before its first validation" in one_line(result.err), best == 3, str(result))
+        assert "mixed" not in lab.json("show", "last").get("warnings", {})
+    lab.write("t.sh", lab.read("t.sh") + "\necho $1 >model.pt")
+    file = sweep(lab, "sh t.sh {n}", "{n: {choice: [1, 3]}}", "search: {sampler: grid}")
+    lab.winnow("run", file, "--new", *RUN)
+    assert "model.pt" in lab.winnow("artifacts", "last/1").out
 
 
 def an_unread_config_fails_the_trial_run(lab):
@@ -242,18 +259,39 @@ def rounding_and_other_parents_draw_no_warning(lab):
     assert "warnings" not in lab.json("show", "s")
 
 
-def plan_warns_of_a_command_without_parameters(lab):
+def a_parameter_that_nothing_passes_on_is_an_error(lab):
     lab.write("t.py", "print('loss=1')")
-    lab.write("pkg/reads.py", "import winnow\nwinnow.params()")
+    lab.write("t.sh", 'python3 t.py "$@"')
+    lab.write("plain.sh", "#!/bin/sh\nif [ -e x ]; then\n  exit 1\nfi\necho loss=1\n")
     lab.write("c.yaml", "lr: 1\nopt: sgd\n")
-    for command, more, warns in [("python3 t.py", "", True),
-                                 ("python3 t.py '{{lr}}' {seed}", "", True),
-                                 ("python3 t.py {opt}", "", False),
-                                 ("python3 -m pkg.reads", "", False),
+    for command, more, fails in [("python3 t.py '{{lr}}' {opt} {seed}", "", True),
+                                 ("sh t.sh {opt}", "", True),
+                                 ("echo loss=1", "", True),
+                                 ("bash -c 'sleep 1 && echo loss=$((1 + 1)) {opt} >&2'", "", True),
+                                 ("sh plain.sh", "", True),
+                                 ("bash -c 'echo loss=$WINNOW_PARAM_LR'", "", False),
+                                 ("bash -c 'x=$(date) && echo loss={opt}'", "", False),
+                                 ("python3 t.py {lr} {opt}", "", False),
+                                 ("python3 -m installed {opt}", "", False),
                                  ("python3 t.py", "# reads WINNOW_PARAMS", False),
                                  ("python3 t.py", "config: c.yaml", False)]:
-        result = lab.winnow("plan", sweep(lab, command, more=more))
-        equal("uses no parameter" in result.err, warns, f"{command} {more}")
+        result = lab.winnow("plan", sweep(lab, command, more=more, checked=True),
+                            status=2 if fails else 0)
+        equal("'lr' is not passed" in result.err, fails, f"{command} {more}")
+        assert "uses no parameter" not in result.err, result
+    for command in "date", "bash -c 'cd . && date'", "python3 -m installed":
+        result = lab.winnow("plan", sweep(lab, command, checked=True))
+        assert "uses no parameter" in result.err, result
+    file = sweep(lab, "python3 t.py {opt}", trials=2, checked=True)
+    assert "'lr' is not passed" in lab.winnow("run", file, *RUN, status=2).err
+    lab.write("pkg/settings.py", "import os\nos.environ['WINNOW_PARAM_LR']")
+    lab.winnow("run", file, *RUN)
+
+    # The stored sweep continues, but no new one starts.
+    lab.write("pkg/settings.py", "")
+    lab.winnow("run", file, "--trials", "3", "--continue", *RUN)
+    equal(lab.counts()["finished"], 3)
+    lab.winnow("run", file, "--new", *RUN, status=2)
 
 
 def a_checkpoint_that_all_trials_would_load(lab):
@@ -264,6 +302,7 @@ def a_checkpoint_that_all_trials_would_load(lab):
             "p.add_argument('--out', default='out')\n"
             "p.add_argument('--resume', default='out/last.pt')\n"
             "a = p.parse_args()\nload = print\nlast = os.path.join(a.out, 'last.pt')\n")
+    only_lr = "{lr: {float: [1e-5, 1], scale: log}}"
     guarded = "if os.path.exists(last): load(last)\n"
     by_option = "if a.resume and os.path.isfile(a.resume): load(a.resume)\n"
     lab.write("p/out/last.pt", "")
@@ -278,11 +317,13 @@ def a_checkpoint_that_all_trials_would_load(lab):
                                      ("import saves\n", "", "", 1),
                                      ("syntax error", "", "", 0)]:
         lab.write("p/t.py", head + code)
-        file = sweep(lab, f"python3 t.py --lr {{lr}} {words}", more="project: {path: p}\n" + more)
+        file = sweep(lab, f"python3 t.py --lr {{lr}} {words}", only_lr,
+                     more="project: {path: p}\n" + more)
         equal(warnings("plan", file), count, f"{code} {words} {more}")
 
     lab.write("p/t.py", head + guarded + "assert os.path.exists('fixed')\nprint('loss=1')\n")
-    file = sweep(lab, "python3 t.py --lr {lr}", more="project: {path: p, copy: true}", trials=1)
+    file = sweep(lab, "python3 t.py --lr {lr}", only_lr,
+                 more="project: {path: p, copy: true}", trials=1)
     equal(warnings("run", file, *RUN, status=1), 1, "run")
     lab.write("p/fixed", "")
     equal(warnings("retry", "s"), 1, "retry")
@@ -310,9 +351,9 @@ main(echoes_are_compared_away_from_the_defaults, the_command_line_is_no_evidence
      the_point_respects_the_space, only_files_of_the_trial_are_evidence,
      a_refused_batch_is_evidence, a_running_sweep_warns,
      a_submitted_sweep_warns_until_it_is_corrected, rounding_and_other_parents_draw_no_warning,
-     a_pasted_pattern_reads_the_values_shown, plan_warns_of_a_command_without_parameters,
+     a_pasted_pattern_reads_the_values_shown, a_parameter_that_nothing_passes_on_is_an_error,
      the_merged_config_is_no_evidence, an_unread_config_fails_the_trial_run,
      the_choice_of_a_series_is_shown_once, a_printed_config_file_is_no_evidence,
      one_echo_confirms_one_parameter, saved_files_do_not_round, a_scaled_value_arrives,
      the_trial_has_the_steps_of_the_sweep, trials_with_different_series_draw_a_warning,
-     a_checkpoint_that_all_trials_would_load)
+     a_checkpoint_that_all_trials_would_load, a_trial_without_validation_is_excluded)

@@ -61,6 +61,79 @@ for i in range(6):
         assert f"read: {read}" in key_of(lab, "objective"), (before, after)
 
 
+def a_reloaded_epoch_is_the_result(lab):
+    """The trial's last epoch is its best, so only the source can show it."""
+    for load, read in (("load('{}.pt'.format(best_epoch))", "best"),
+                       ("load(f'{best_epoch}.pt')", "best"), ("load(f'{i}.pt')", "last"),
+                       ("load('3.pt').get('best_epoch')", "last")):
+        init(lab, f"""lr = parser.parse_args().lr
+def load(path): return dict(open(path))
+losses = []
+for i in range(4):
+    losses.append(lr + 4 - i)
+    print(f'epoch {{i}} val_loss: {{losses[-1]}}')
+    open(f'{{i}}.pt', 'wb').close()
+best_epoch = losses.index(min(losses))
+{load}""")
+        assert f"read: {read}" in key_of(lab, "objective"), load
+
+
+def the_saves_name_the_metric(lab):
+    by_loss, by_accuracy = "metric: val_loss", "metric: val_acc, goal: max, read: best"
+    for before, after, expected in (("", "if i in (0, 1, 4): save('m.pt')", by_accuracy),
+                                    ("if i in (0, 1, 4, 5): save(f'{i}.pt')", "", by_accuracy),
+                                    ("", "if i <= 3: save('m.pt')", by_loss),
+                                    ("", "if i % 2 == 0: save('m.pt')", by_loss),
+                                    ("", "save('m.pt')", by_loss),
+                                    ("", "if i in (0, 1, 4): save('a.pt')\n"
+                                         "    if i <= 3: save('b.pt')", by_loss)):
+        init(lab, f"""lr = parser.parse_args().lr
+def save(path): open(path, 'wb').close()
+for i, acc in enumerate((0.5, 0.7, 0.6, 0.65, 0.8, 0.8)):
+    print(f'epoch {{i}} train_loss: {{9 - i}}')
+    {before}
+    print(f'epoch {{i}} val_loss: {{lr + abs(i - 3)}} val_acc: {{acc}}')
+    {after}""")
+        assert expected in key_of(lab, "objective"), (before, after, key_of(lab, "objective"))
+
+
+def the_monitored_metric_is_read_at_its_best(lab):
+    """As in Lightning, the values go to a file, so the output does not place the saves."""
+    for callbacks, expected in (
+            ("ModelCheckpoint(str(lr), monitor='val_acc', mode='max')",
+             "val_acc, goal: max, read: best"),
+            ("ModelCheckpoint(monitor='dice', mode='max')", "dice, goal: max, read: best"),
+            ("ModelCheckpoint(monitor='val_loss')", "val_loss, goal: min, read: best"),
+            ("ModelCheckpoint(), EarlyStopping(monitor='val_loss')",
+             "val_loss, goal: min, read: last")):
+        lab.write("lightning.py", """import os
+class Trainer:
+    def __init__(self, *args, **options): self.rows = ["step,val_loss,val_acc,dice"]
+    def log_dict(self, row):
+        self.rows.append(",".join(map(str, [len(self.rows), *row.values()])))
+        os.makedirs("lightning_logs/version_0", exist_ok=True)
+        with open("lightning_logs/version_0/metrics.csv", "w") as file:
+            print(*self.rows, sep="\\n", file=file)
+ModelCheckpoint = EarlyStopping = Trainer
+""")
+        init(lab, f"""from lightning import EarlyStopping, ModelCheckpoint, Trainer
+lr = parser.parse_args().lr
+self = Trainer(callbacks=[{callbacks}])
+for i in range(4):
+    self.log_dict({{"val_loss": lr + 4 - i, "val_acc": i / 10, "dice": i / 5}})""")
+        assert expected in key_of(lab, "objective"), (callbacks, lab.read("sweep.yaml"))
+
+
+def printed_folds_are_averaged(lab):
+    lab.write("t.sh", 'echo "Fold 1 loss: $1"; echo "Fold 2 loss: $((9 - $1 / 2))"')
+    lab.write("s.yaml", "sweep: 1\nname: s\ncommand: sh t.sh {n}\nspace: {n: {choice: [2, 4]}}\n"
+                        "objective: {metric: loss}\nsearch: {sampler: grid}\n")
+    for read in (), ("--set", "objective.read=mean2"):
+        ran = lab.winnow("run", "s.yaml", "--new", "--http", "none", *read)
+        assert "warning" not in ran.err, str(ran)
+        equal(sorted(trial["value"] for trial in lab.json("trials", "last")), [5, 5.5])
+
+
 def the_series_is_settled(lab):
     init(lab, """lr = parser.parse_args().lr
 for epoch in range(3):
@@ -120,4 +193,5 @@ print(f"val_loss={parser.parse_args().lr}")"""
 
 
 main(several_fits, best_epoch, the_series_is_settled, experiment, several_held_out_metrics,
-     class_labels)
+     class_labels, the_saves_name_the_metric, printed_folds_are_averaged,
+     the_monitored_metric_is_read_at_its_best, a_reloaded_epoch_is_the_result)

@@ -55,6 +55,23 @@ for i in range(1, 4):
     assert "metric: eval_f1, goal: max, read: best" in objective(lab), objective(lab)
 
 
+def the_trainer_is_told_to_keep_its_best_model(lab):
+    lab.write("tune.py", """import argparse
+parser = argparse.ArgumentParser()
+parser.add_argument("--lr", type=float, default=0.1)
+parser.add_argument("--load_best_model_at_end", nargs="?", const="true", default="false")
+parser.add_argument("--metric_for_best_model", default="loss")
+lr = parser.parse_args().lr
+for i in range(1, 4):
+    print({"eval_loss": lr / i, "eval_f1": i / 4 - lr, "epoch": i})""")
+    for words, read in ((["--load_best_model_at_end"], True), ([], False),
+                        (["--load_best_model_at_end", "false"], False)):
+        lab.winnow("init", "--force", "python3", "tune.py", "--metric_for_best_model", "f1", *words,
+                   "--lr", "0.1,0.2")
+        line = objective(lab)
+        assert ("eval_f1, goal: max, read: best" if read else "read: last") in line, line
+
+
 def the_proposed_goal_follows_the_curve(lab):
     run(lab, "for x in 0.5, 0.9, 0.8: print(f'loss: {1 - x + lr}, test: {x}')", status=1)
     assert "metric: test, goal: max" in objective(lab), objective(lab)
@@ -121,4 +138,5 @@ print("val_loss:", DROPOUT + float(given["rate"]) + lr)"""
 main(the_values_decide, a_possible_result_stops_the_run, the_last_model_is_no_best_epoch,
      rows_of_methods, temporary_files, ranges_reach_constants_and_keys,
      the_untrained_model_and_terms_of_a_loss_lose, the_trainer_names_its_metric_in_a_dict,
+     the_trainer_is_told_to_keep_its_best_model,
      the_proposed_goal_follows_the_curve)

@@ -98,12 +98,15 @@ def a_speed_is_offered(lab):
 
 
 def other_units_are_noticed(lab):
-    for first, second, warns in (("150MiB/s", "3000KiB/s", True), ("1 byte", "2 bytes", False),
-                                 ("900 kB", "1.5 MB", True), ("9 best", "8 bad", False),
-                                 ("900ms", "1 s", False), ("2.0s/it", "1.5it/s", True)):
+    for first, second, value in (("150MiB/s", "3000KiB/s", 150 << 20), ("1 byte", "2 bytes", 2),
+                                 ("900 kB", "1.5 MB", 1.5e6), ("9 best", "8 bad", 9),
+                                 ("900 bytes", "1 KiB", 1024), ("2 Gbps", "900 Mbps", 2e9),
+                                 ("900ms", "1 s", 1), ("2.0s/it", "1.5it/s", None),
+                                 ("9 Mbit/s", "2 MB/s", None)):
         lab.write("t.py", HEAD + f"print('BW=' + ['', '{first}', '{second}'][a.n])")
         result = run(lab, "--force --new --maximize BW python3 t.py --n 1,2")
-        equal("the best trial may be wrong" in " ".join(result.out.split()), warns, result)
+        equal("the best trial may be wrong" in " ".join(result.out.split()), not value, result)
+        assert value in (None, best(lab)["value"]), (first, second, best(lab))
 
 
 def options_are_found_in_the_executable(lab):
@@ -116,6 +119,60 @@ def options_are_found_in_the_executable(lab):
         lab.write("t.py", "import sys\nprint('val_loss:', sys.argv.count('--field-separator'))")
         result = lab.winnow("init", "--try", "-o", "-", "python3", "t.py", option, "1,2")
         equal("Could not confirm" in result.err, is_doubted, result)
+
+
+def the_summary_of_all_runs_decides(lab):
+    lab.write("t.py", HEAD + """curve = [[], [40, 50, 60, 63], [50, 70, 62, 58]][a.n]
+for run in 1, 2, 3:
+    for epoch, valid in enumerate(curve, 1):
+        print(f"Run: {run}, Epoch: {epoch}, Valid: {valid + run / 4:.2f}%, Test: {valid - 1.5}%")
+    print(f"Highest Valid: {max(curve) + run / 4:.2f}")
+print(f"All runs:\\nHighest Valid: {max(curve) + 0.5:.2f} ± 0.25")
+""")
+    run(lab, "python3 t.py --n 1,2")
+    equal((best(lab)["params"], best(lab)["value"]), ({"n": 2}, 70.5))
+
+
+def validation_beats_what_follows(lab):
+    """In each program, --n 2 is best on the validation data, and --n 1 on all else."""
+    for body in ("for e in range(4):\n"
+                 "    for part, x in ('Validation', a.n / 4 - .3 + e / 10), ('Test', 1 / a.n):\n"
+                 "        print(part + ':\\nP @5: 0.25\\nMean reciprocal', 'rank: %.2f' % x)\n"
+                 "print(a.n / 1000)",
+                 *("for e in range(4):\n"
+                   "    for part, x in ('Validation', a.n / 4 - .3 + e / 10), ('Test', 1 / a.n):\n"
+                   "        print(part + ':\\nP @5: 0.25')\n"
+                   f"        print('{name}: %.2f' % x)"
+                   for name in ("Mean reciprocal rank", "auc")),
+                 "print(f'Valid score: accuracy={a.n / 4}, recall=0.25\\n   accuracy  recall')\n"
+                 "for k in range(3): print(f'{k}  {1 / a.n - k / 8:.6f}  0.1250')"):
+        lab.write("t.py", HEAD + body)
+        run(lab, "--force --new python3 t.py --n 1,2")
+        equal((best(lab)["params"], best(lab)["value"]), ({"n": 2}, 0.5), body)
+
+
+def advice_ranks_by_a_result(lab):
+    for body, rival in (
+            ("for k in range(3): print(f'auc on fold {k} is 0.{k + a.n}')\n"
+             "print(f'auc={a.n / 4}\\nwidth=2.5')", None),
+            ("for k in range(3):\n"
+             "    for e in range(4): print(f'epoch {e}: Accuracy: {e + k + a.n}/17')\n"
+             "print(f'cv precision: {a.n / 4}\\ncv recall: {1 / a.n}')", "recall"),
+            ("for k in range(3): print(f'Test set (epoch 4): Accuracy: {k + a.n}/17')\n"
+             "print(f'validation acc: {a.n / 4}\\nval_width: {a.n}.5')", None)):
+        lab.write("t.py", HEAD + body)
+        result = run(lab, "--force --new python3 t.py --n 1,2")
+        equal(re.findall(r"winnow best \S+ --metric (.*)", result.err),
+              [f"{rival} --goal max"] if rival else [], result)
+
+
+def a_bare_number_leaves_a_choice(lab):
+    lab.write("t.py", HEAD + "print(f'P @5: {a.n / 4}\\n{1 / a.n}')")
+    terminal = Terminal([WINNOW, "init", "--run", "--http", "none", "python3", "t.py", "--n",
+                         "1,2"], cwd=lab.folder, env=lab.env)
+    terminal.type(re.search(r"(\d+) \( \) +P @5 ", terminal.expect("> "))[1] + " max\n")
+    terminal.finish()
+    equal((best(lab)["params"], best(lab)["value"]), ({"n": 2}, 0.5))
 
 
 def folds_are_averaged(lab):
@@ -255,7 +312,9 @@ def guesses_lead_to_the_answer(lab):
     assert "becomes arguments" not in lab.winnow("plan", "s.yaml").err
 
 
-main(winners, an_unknown_goal_stops, any_printed_number_can_be_chosen,
+main(the_summary_of_all_runs_decides, validation_beats_what_follows, advice_ranks_by_a_result,
+     a_bare_number_leaves_a_choice,
+     winners, an_unknown_goal_stops, any_printed_number_can_be_chosen,
      a_chosen_number_is_not_confused, a_speed_is_offered, other_units_are_noticed,
      options_are_found_in_the_executable, folds_are_averaged, typed_ranges,
      fixed_values_reach_the_program, failures_that_are_no_errors, changed_lines, run_time,

@@ -18,6 +18,7 @@ p.add_argument("--gpus", type=str, default="0")
 p.add_argument("--tag", type=str, default="x")
 p.add_argument("--nesterov", action="store_true")
 p.add_argument("--seed", type=int, default=0)
+p.add_argument("--units", type=int, nargs="+")
 a = p.parse_args()
 with open(%r, "a") as log:
     print(a.dataset, a.opt, a.seed, a.lr, file=log)
@@ -46,6 +47,10 @@ def ranges_and_values(lab):
             ("-b 8,16 --hidden 64,64 --gpus 0,1 --tag ../data", "sampler: grid",
              "--hidden 64,64 --gpus 0,1 --tag ../data --seed"),
             ("--hidden 'choice(\"8,8\",\"4,4\")' --tag [a,b]", '["8,8", "4,4"]', "--tag '[a,b]'"),
+            ("--units 'choice([8,8],[4])'", "--units {units:args}", "[[8,8], [4]]"),
+            ("'--units=choice(\"8 8\",4)'", "--units {units:args}", "[8 8, 4]"),
+            ("--tag t=0..1.2,k=5,p=0.5..1", "--tag t={t},k=5,p={p}", "t: {float: [0, 1.2]}",
+             "p: {float: [0.5, 1]}"),
             ("nesterov=true,false", "{--nesterov}", "sampler: grid"),
             ("--seed 1..3 --dataset a,b", "seeds: [1, 2, 3]", "matrix: {dataset: [a, b]}")):
         result = init(lab, "--force python3 train.py " + words)

@@ -71,6 +71,17 @@ def budget_and_lists(lab: Any) -> None:
     has(lab.read("sweep.yaml"), "budget: {trials: 7, time: 2h}", "train.py -n {cities}\n")
 
 
+def halving_for_a_short_time(lab: Any) -> None:
+    lab.write("train.py", TRAIN % (LR + "p.add_argument('--epochs', type=int, default=20)", """
+import time; time.sleep(0.3)
+for epoch in range(1, a.epochs + 1): print(f"epoch={epoch} val_loss={a.lr + 1 / epoch}")"""))
+    for ranges, budget, pruner in (("", "time 10ms", "halving, max: 20"),
+                                   ("--epochs 10..30", "time 10ms", "halving, max: epochs"),
+                                   ("", "time 10ms trials 5", "auto"), ("", "time 100h", "auto")):
+        converse(lab, f"--try python3 train.py --lr 0.01..1 {ranges}", budget + "\n", "\n")
+        has(lab.read("sweep.yaml"), f"stop: {{pruner: {pruner}}}")
+
+
 def interrupted_training(lab: Any) -> None:
     """One epoch, which is not flushed. A second run would never reach the review."""
     log = "with open('gol'[::-1] + '.csv', 'w') as f: f.write('epoch,v' + 'al_auc\\n1,0.7\\n')"
@@ -138,6 +149,6 @@ def many_options_fit_the_screen(lab: Any) -> None:
     has(screens[2], "102 [x]  knob99")
 
 
-main(objective, settings, budget_and_lists, interrupted_training,
+main(objective, settings, budget_and_lists, halving_for_a_short_time, interrupted_training,
      help_is_read_once, no_known_hyperparameter,
      scripts_are_asked_only_about_the_objective, many_options_fit_the_screen)

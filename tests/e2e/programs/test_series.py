@@ -46,7 +46,7 @@ else:
 def write_sweep(lab, name, command, objective, more="", trials=1):
     lab.write(name + ".yaml", f"sweep: 1\nname: {name}\ncommand: {command}\n"
               f"objective: {objective}\nspace: {{x: {{float: [0, 1]}}}}\n"
-              f"budget: {{trials: {trials}}}\n{more}\n")
+              f"budget: {{trials: {trials}}}  # reads WINNOW_PARAMS\n{more}\n")
     return lab.path(name + ".yaml")
 
 

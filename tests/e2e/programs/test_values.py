@@ -55,9 +55,8 @@ def commands(lab, path):
 
 
 def counts_with_an_exponent(lab):
-    done = run(lab, sweep(lab, "[5000, 1e5, 25e4]"))
+    run(lab, sweep(lab, "[5000, 1e5, 25e4]"))
     equal(take_arguments(lab), ["5000", "100000", "250000"])
-    assert "'1e5' is passed as the integer 100000" in done.err, done
     equal(commands(lab, sweep(lab, "[1e-2, 1e0, 1e2]")), ["1e-2", "1e0", "1e2"])
     for typed, passed in [("7, 1e5, 1.25e+6", "7, 100000, 1250000"),
                           ("1.0, 2.0, 3.0", None), ("1, 1e5, 2.5e0", None),
@@ -67,11 +66,11 @@ def counts_with_an_exponent(lab):
 
 def canonical_spelling(lab):
     space = "[1.0, 1e-3, True, 007, [1.0, 2], '1.50']"
-    equal(run(lab, sweep(lab, space, "budget: {trials: 1}")).err.count("spelling: canonical"), 1)
+    run(lab, sweep(lab, space, "budget: {trials: 1}"))
     equal(take_arguments(lab), ["1.0"])
     path = sweep(lab, space, "budget: {trials: 6}\nspelling: canonical")
     lab.winnow("edit", "s", path)
-    assert "spelling: canonical" not in run(lab, path).err
+    run(lab, path)
     equal(take_arguments(lab), ["0.001", "true", "7", "[1.0,2]", "1.50"])
     assert "1.0" in lab.winnow("show", "s/0").out.split()
     path = sweep(lab, "{float: [0, 1], step: 0.5}", "spelling: canonical", name="range")
@@ -184,7 +183,6 @@ def follow_up(lab):
         before = take_arguments(lab)
         path = lab.path("project", f"{name}2.yaml")
         lab.winnow("init", "--from", name, "-o", path)
-        assert "spelling: canonical" not in lab.winnow("plan", path).err
         after = commands(lab, path)
         assert after and set(after) <= set(before), (before, after)
 
@@ -194,23 +192,13 @@ def stored_sweeps_keep_their_spelling(lab):
     run(lab, sweep(lab, space, "budget: {trials: 1}"))
     with contextlib.closing(sqlite3.connect(os.path.join(lab.home, "store.db"))) as db, db:
         db.execute("UPDATE events SET number = 3 WHERE kind = ?", (SWEEP_CREATED,))
+        db.executescript("DROP TABLE file_receipts; PRAGMA user_version = 10")
     run(lab, sweep(lab, space, "budget: {trials: 4}"))
     equal(take_arguments(lab), ["0.5", "1", "7", "true"])
     equal(len(lab.json("ls")), 1)
     lab.winnow("reproduce", "s/1", "--http", "none")
     equal(take_arguments(lab), ["1"])
     assert "spelling: canonical" in lab.winnow("init", "--from", "s", "-o", "-").out
-
-
-def sweeps_of_rules_4_keep_their_exponents(lab):
-    space = "[1, 2.5e5, 1e6]"
-    run(lab, sweep(lab, space, "budget: {trials: 1}"))
-    with contextlib.closing(sqlite3.connect(os.path.join(lab.home, "store.db"))) as db, db:
-        db.execute("UPDATE events SET number = 4 WHERE kind = ?", (SWEEP_CREATED,))
-    run(lab, sweep(lab, space, "budget: {trials: 3}"))
-    equal(take_arguments(lab), ["1", "2.5e5", "1e6"])
-    lab.winnow("reproduce", "s/1", "--http", "none")
-    equal(take_arguments(lab), ["2.5e5"])
 
 
 def mlproject(lab):
@@ -238,4 +226,4 @@ def python_spelling(lab):
 
 main(choices, counts_with_an_exponent, ranges, named_bounds, other_spellings_select_a_choice,
      editing_a_spelling, follow_up, stored_sweeps_keep_their_spelling, mlproject, python_spelling,
-     canonical_spelling, filters_match_either_spelling, sweeps_of_rules_4_keep_their_exponents)
+     canonical_spelling, filters_match_either_spelling)

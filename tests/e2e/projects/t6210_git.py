@@ -15,7 +15,7 @@ from lab import equal, grid, main
 SWEEP = """sweep: 1
 name: {name}
 command: sh train.sh
-objective: {{metric: x}}
+objective: {{metric: x}}  # reads WINNOW_PARAMS
 space: {{a: {{int: [1, 9]}}}}
 search: {{sampler: random}}
 budget: {{trials: 1}}

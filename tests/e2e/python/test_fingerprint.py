@@ -184,7 +184,7 @@ class FingerprintTest(unittest.TestCase):
 
         search("1", 1)
         search("1", 2)
-        with self.assertWarnsRegex(UserWarning, r"changed: the file '.*data.txt'\)"):
+        with self.assertRaisesRegex(winnow.WinnowError, r"changed: the file '.*data.txt'\)"):
             search("2", 3)
 
     def test_only_read_content_of_data_files_counts(self):
@@ -201,7 +201,7 @@ class FingerprintTest(unittest.TestCase):
 
         search(1, "2020-01-01 09:00")
         search(2, "2020-01-01 09:00")
-        with self.assertWarnsRegex(UserWarning, r"changed: the file '[^']*read.csv'\)"):
+        with self.assertRaisesRegex(winnow.WinnowError, r"changed: the file '[^']*read.csv'\)"):
             search(3, "2020-01-01 09:01")
 
     def test_times_of_this_run(self):

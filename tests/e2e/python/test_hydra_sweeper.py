@@ -94,6 +94,8 @@ def test_settings(lab):
         fails(text, lambda: build(lab, **given))
     equal(_sweep_file.run_options(Settings(n_jobs=3, home="h")), ["--home=h", "--slots=3"])
     equal(_sweep_file.run_options(Settings(n_jobs=3, pool="slurm")), [])
+    equal(build(lab)["run"]["parallel"], 1)
+    assert "parallel" not in build(lab, n_jobs=-1)["run"]
 
 
 def test_trial_command(_):

@@ -183,7 +183,8 @@ def dropped_files_of_the_front_are_named(lab):
     for best in 2, 4:
         result = run(lab, """
             def objective(trial):
-                open("model.pt", "w").write(str(trial.number))
+                open("model.pt", "w").write(str(trial.number) * 2**21)
+                open("log.txt", "w").write(str(trial.number))
                 return trial.number, -trial.number
             optuna.create_study(directions=["minimize"] * 2).optimize(objective, n_trials=4)
         """, "--set", "keep_files=true", "--set", f"keep_files.best={best}")

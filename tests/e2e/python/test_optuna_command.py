@@ -34,7 +34,7 @@ def command_line(lab):
     lab.fails("optuna", "missing/python3", "x.py", says="cannot find 'missing/python3'")
     lab.env["WINNOW_PYTHON"] = sys.executable
     lab.fails("optuna", "x.py", says="cannot open 'x.py'")
-    lab.fails("optuna", "--t", "4h", "x.py", says="cannot open 'x.py'")
+    lab.fails("optuna", "--time", "4h", "x.py", says="cannot open 'x.py'")
     lab.fails("optuna", "x.ipynb", says="notebooks are not supported")
     lab.fails("optuna", "--set", "repeats=3", words[0], says="--set repeats is not supported")
     assert not os.path.exists(lab.home)

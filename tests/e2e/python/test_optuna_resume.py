@@ -185,6 +185,29 @@ def killed_subprocesses_give_no_result(lab):
     """, interruptions=1)
 
 
+def a_stop_during_the_cleanup_is_no_crash(lab):
+    check_exact(lab, """
+        import signal, subprocess
+        def objective(trial):
+            if trial.number == 1 and "winnow" in sys.modules and not os.path.exists("../once"):
+                # The stop must not be raised before the cleanup has begun.
+                raise_if_stopped = signal.signal(signal.SIGIO, signal.SIG_IGN)
+                def wait_for_the_stop(*_):
+                    supervisor.forget = forget
+                    while True:
+                        raise_if_stopped()
+                        time.sleep(0.02)
+                supervisor = sys.modules["winnow.optuna_runner.supervisor"].Supervisor
+                forget, supervisor.forget = supervisor.forget, wait_for_the_stop
+                child = subprocess.Popen(["cat"], stdin=subprocess.PIPE)
+                interrupt("once")
+            return trial.number
+        study = optuna.create_study()
+        study.optimize(objective, n_trials=3)
+        print([trial.value for trial in study.trials])
+    """, interruptions=1)
+
+
 def a_change_between_calls_gives_a_warning(lab):
     lab.write("work/top", "1")
     write(lab, """
@@ -412,4 +435,4 @@ else:
          a_late_change_of_a_large_variable_comes_back, kills_at_the_end_of_a_trial,
          a_moved_call_with_no_trials_left_is_the_same, lost_variables_are_named_again,
          a_large_variable_is_not_copied, a_large_variable_is_saved_only_at_an_interrupt,
-         shares_python=True)
+         a_stop_during_the_cleanup_is_no_crash, shares_python=True)

@@ -33,7 +33,7 @@ def write_project(lab, case, preload):
 name: s
 command: {case.command.replace("PYTHON", sys.executable)}
 objective: {{metric: value}}
-space: {{n: {{int: [0, {case.trials - 1}]}}}}
+space: {{n: {{int: [0, {case.trials - 1}]}}}}  # in WINNOW_PARAM_N
 search: {{sampler: grid}}
 budget: {{failures: {{max: 1, first: 0}}}}
 run: {{{run}}}

@@ -41,7 +41,7 @@ def outputs(command: str, script: str, *packages: str) -> list[list[str]]:
 name: s
 command: {command}
 objective: {{metric: value}}
-space: {{n: {{int: [0, 2]}}}}
+space: {{n: {{int: [0, 2]}}}}  # in WINNOW_PARAM_N
 search: {{sampler: grid}}
 run: {{preload: true}}
 keep_files: true

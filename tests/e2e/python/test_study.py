@@ -192,8 +192,11 @@ class Homes(Case):
 
     def test_unfinished_study_of_another_function(self):
         winnow.minimize(take_x, UNIT, trials=1, home=self.home)
-        with self.assertWarnsRegex(UserWarning, "'take_x', not '<lambda>'.*name=.*check_function"):
+        with self.assertRaisesRegex(winnow.WinnowError,
+                                    "'take_x', not '<lambda>'.*check_function.*new=True"):
             winnow.minimize(lambda trial: 7, UNIT, trials=2, home=self.home)
+        self.assertEqual(self.states().count("finished"), 1)
+        winnow.minimize(lambda trial: 7, UNIT, trials=2, home=self.home, check_function=False)
         with self.assertWarnsRegex(UserWarning, "has results of"):
             self.study(UNIT, home=self.home, budget={"trials": 3}).optimize(lambda trial: 8)
         self.assertEqual(self.states(), ["finished"] * 3)

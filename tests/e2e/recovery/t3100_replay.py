@@ -24,7 +24,7 @@ NAMES = "kernel C gamma degree drop".split()
 def random_sweep(script, trials=40, seed=11):
     return f"""sweep: 1
 name: r
-command: [sh, -c, '{script}']
+command: [sh, -c, '{script}']  # reads WINNOW_PARAMS
 objective: {{metric: value, goal: max}}
 {SPACE}search: {{sampler: random, seed: {seed}}}
 budget: {{trials: {trials}}}

@@ -95,7 +95,7 @@ def trains_longer_and_evaluates(lab):
 def branches_or_starts_from_scratch(lab):
     search(lab)
     further(lab, "s/1", "--set", "lr=0.75,-1", "--args", "--epochs 3", "--name", "b")
-    equal(values(lab, "b"), [("s/1", 0.0625), ("s/1", 0.25)], "a worse epoch leaves the best value")
+    equal(values(lab, "b"), [("s/1", 0.0625), ("s/1", 0.5)], "ranked by its own steps")
     further(lab, "s/1", "--from-scratch", "--args", "--epochs 1", "--name", "f")
     equal(curve(lab, "f/0"), [(1, 0.5)])
     lab.fails("enqueue", "b", "lr=0.75", status=1, says="only the trials of 'continue'")
@@ -131,6 +131,37 @@ def survives_a_kill_and_protects_its_sources(lab):
     equal(sorted(lab.lines("trained")), [f"{lr} {k}" for lr in (0.5, 0.75) for k in (3, 4, 5)])
     lab.winnow("rm", "s")
     lab.winnow("run", "p/s-2.yaml", *LOCAL)
+
+
+# It appends its rows, and waits after the first while there is a file `hold`.
+APPENDS = """import os, time
+assert os.path.exists("last.ckpt")
+for row in 1, 2:
+    print(row, file=open("rows.csv", "a"), flush=True)
+    while os.path.exists(os.environ["TOP"] + "/hold"):
+        print(os.getpid(), file=open(os.environ["TOP"] + "/held", "a"), flush=True)
+        time.sleep(0.05)
+print("sum=%d" % sum(map(int, open("rows.csv"))))
+"""
+
+
+def second_stage_starts_again(lab):
+    search(lab)
+    lab.write("p/appends.py", APPENDS)
+    stage = ("continue", "s", "--command", "python3 appends.py", "--minimize", "sum", "--name")
+    file = lab.write("p/file.yaml", "sweep: 1\nname: file\ncontinue: {sweep: s}\n"
+                                    "command: python3 appends.py\nobjective: {metric: sum}\n")
+    for name, line, total in (("line", (*stage, "line"), 3), ("file", ("run", file), 3),
+                              ("own", (*stage, "own", "--set", "run.checkpoint=auto"), 4)):
+        lab.write("hold", "")
+        lab.write("held", "")
+        run = lab.start(*line, *LOCAL)
+        wait_for("the first row", lambda: lab.lines("held"))
+        run.end()
+        os.remove(lab.path("hold"))
+        done = lab.winnow(*line, *LOCAL)
+        assert "warning" not in done.err, done
+        equal(values(lab, name), [("s/2", total)])
 
 
 def resumes_after_stop(lab):
@@ -191,6 +222,19 @@ objective: {metric: test}
     equal(values(lab, "t"), [("s/2", 0.125), ("s/1", 0.5)])
 
 
+def takes_a_long_list_of_files(lab):
+    """Long names make the list exceed the limit for JSON with few files."""
+    write(lab, SWEEP.replace("0.25, 0.5, 0.75", "0.5"))
+    lab.write("p/train.py", TRAIN + """images = "/".join(["n" * 225] * 4)
+os.makedirs(images, exist_ok=True)
+for number in range(8000):
+    open(f"{images}/{number}.png", "r" if args.resume else "w").close()
+""")
+    lab.winnow("run", "p/s.yaml", *LOCAL)
+    further(lab, "s", "--args", "--epochs 3")
+    equal(values(lab, "s-2"), [("s/0", 0.125)])
+
+
 def copies_an_output_directory(lab):
     text = SWEEP.replace("python3 train.py",
                          "env -C {checkpoint_dir} python3 " + lab.path("p/train.py"))
@@ -224,9 +268,10 @@ def users_choose_the_models_that_stay(lab):
     search(lab, SWEEP.replace("--seed {seed}", "--seed {seed} --epochs 1"))
     done = lab.winnow("confirm", "s", "-k", "2", "--repeats", "2", *LOCAL)
     assert "2 of its other seeds keep their files" in done.err, done
-    equal([has_model(lab, f"s/{run}") for run in ("1.2", "1.3", "2.2", "2.3")],
-          [False, False, True, True])
-    assert "deleted 4" in lab.winnow("edit", "s", "--set", "keep_files={best: 1}").err
+    seeds = ("s/1.2", "s/1.3", "s/2.2", "s/2.3")
+    equal([has_model(lab, run) for run in seeds], [True] * 4)
+    assert "deleted 8" in lab.winnow("edit", "s", "--set", "keep_files={best: 1}").err
+    equal([has_model(lab, run) for run in seeds], [False, False, True, True])
     equal([has_model(lab, f"s/{n}") for n in range(3)], [False, False, True])
 
 
@@ -239,7 +284,7 @@ def other_options_keep_an_edited_file(lab):
     equal(lab.read("p/t.yaml.1"), edited)
 
 
-main(other_options_keep_an_edited_file,
+main(second_stage_starts_again, other_options_keep_an_edited_file, takes_a_long_list_of_files,
      trains_longer_and_evaluates, branches_or_starts_from_scratch, counts_steps_on,
      survives_a_kill_and_protects_its_sources, resumes_after_stop,
      sets_an_entry_of_a_config_file, says_early_what_is_missing,

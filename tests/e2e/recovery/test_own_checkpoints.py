@@ -90,7 +90,7 @@ PROGRAMS = {
     "without steps": (SLOW + "; report = 'loss={1}'", {}),
     "with an open log": ("log = open('results.txt', 'w')", {}),
     "never": ("source = None", {}),
-    "refuses": ("os.mkdir(out)", {}),
+    "refuses": ("os.mkdir(out); print('{}', file=open(out + '/args.json', 'w'))", {}),
 }
 
 
@@ -179,6 +179,17 @@ def another_fault_costs_no_checkpoint(lab):
     check_result(lab)
 
 
+def only_the_user_discards_a_checkpoint(lab):
+    write_project(lab, "refuses", "epoch 4")
+    start(lab).end()
+    assert "retry --clean" in " ".join(lab.winnow(*RUN, status=1).err.split())
+    equal("".join(lab.lines("trained")), "123")
+    lab.winnow("retry", "s", "--clean")
+    lab.winnow(*RUN)
+    equal("".join(lab.lines("trained")), "123123456")
+    check_result(lab)
+
+
 def failure_between_two_files(lab):
     write_project(lab, "by itself", "after last.pt 4",
                   "open('stale', 'w').close()\nif os.path.exists(source): os.remove('stale')",
@@ -189,19 +200,51 @@ def failure_between_two_files(lab):
     assert "stale" not in lab.winnow("artifacts", "s/best").out
 
 
+# The kernel sends SIGKILL as soon as the call has created, truncated or replaced the file.
+DIES_IN_OPEN = """import ctypes, fcntl, os, signal, stat, sys
+call, kind = sys.argv[1:]
+top = os.path.join(os.environ["WINNOW_CHECKPOINT_DIR"], call + kind)
+path = top + "/last.pt"
+os.mkdir(top)
+if kind != "new":
+    with open(path, "w") as file:
+        file.write("complete")
+if kind == "linked":
+    os.link(path, top + ".pt")
+if os.fork() == 0:
+    watched = os.open(top, os.O_RDONLY)
+    fcntl.fcntl(watched, fcntl.F_SETSIG, signal.SIGKILL)
+    fcntl.fcntl(watched, fcntl.F_NOTIFY, {"new": fcntl.DN_CREATE, "old": fcntl.DN_MODIFY,
+                                          "linked": fcntl.DN_RENAME}[kind])
+    open(path, "w") if call == "open" else ctypes.CDLL(None).fopen(path.encode(), b"w")
+    os._exit(0)
+assert os.wait()[1] == signal.SIGKILL
+assert os.path.getsize(path) == 0 and os.stat(path).st_mode & stat.S_ISVTX
+with open(path, "w") as file:
+    file.write("complete")
+os.symlink(path, top + "/link")
+try:
+    os.open(top + "/link", os.O_WRONLY | os.O_TRUNC | os.O_NOFOLLOW)
+except OSError:
+    assert not os.stat(path).st_mode & stat.S_ISVTX
+    print("loss=1")
+"""
+
+
+def death_inside_open_leaves_the_mark(lab):
+    write_project(lab, "by itself", "", command="python3 train.py {call} {kind}",
+                  space={"call": ["open", "fopen"], "kind": ["new", "old", "linked"]})
+    lab.write("p/train.py", DIES_IN_OPEN)
+    lab.winnow(*RUN)
+    equal([trial["state"] for trial in lab.json("trials", "s")], ["finished"] * 6)
+
+
 def failure_before_the_best_model(lab):
     write_project(lab, "slowly before evaluating", "after report 2",
                   run={"checkpoint": "auto", "retry": {"failed": 1}})
     lab.winnow(*RUN)
     equal("".join(lab.lines("trained")), "1223456")
     check_result(lab)
-
-
-def forgotten_best_score(lab):
-    write_project(lab, "by itself", "epoch 4", "load = json.load\n"
-                  "json.load = lambda file: {**load(file), 'best': 99}")
-    start(lab).end()
-    assert "may not match its value" in " ".join(lab.winnow(*RUN).err.split())
 
 
 def pruning_waits_for_the_save(lab):
@@ -281,7 +324,7 @@ def output_on_scratch_without_resuming(lab):
 
 
 main(output_on_scratch(4, "123456"), output_on_scratch(1, "1123456"),
-     output_on_scratch_without_resuming,
+     output_on_scratch_without_resuming, death_inside_open_leaves_the_mark,
      interruption("by itself", "epoch 4", "stop", "123456"),
      interruption("by itself", "last.pt 4", "crash", "1234456"),
      interruption("by option", "epoch 4", "stop", "123456"),
@@ -295,8 +338,9 @@ main(output_on_scratch(4, "123456"), output_on_scratch(1, "1123456"),
      interruption("slowly before evaluating", "best.pt 2", "crash", "1223456"),
      interruption("without steps", "evaluation 2", "stop", "1234?23456"),
      interruption("with an open log", "epoch 4", "stop", "123456"),
-     failure_between_two_files, failure_before_the_best_model, forgotten_best_score,
+     failure_between_two_files, failure_before_the_best_model,
      interruption("never", "epoch 4", "stop", "12312.*123456",
                   "did not continue from its earlier files"),
-     interruption("refuses", "epoch 4", "stop", "123123456", "starts without them"),
+     interruption("refuses", "epoch 1", "stop", "123456", "starts without them"),
+     only_the_user_discards_a_checkpoint,
      preempted_during_a_save, pruning_waits_for_the_save, another_fault_costs_no_checkpoint)

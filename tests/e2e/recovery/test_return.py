@@ -2,8 +2,12 @@
 """An agent that returns with a training that is ahead keeps it, and the copy leaves no trace in
 the results."""
 
+import contextlib
 import glob
 import signal
+import socket
+import threading
+from pathlib import Path
 
 from lab import equal, main, process_alive, wait_for
 
@@ -75,5 +79,48 @@ def test_finished_meanwhile(lab):
     returns(lab, "run: {checkpoint: local}", ends_meanwhile=True)
 
 
+def relay(endpoint, is_cut):
+    """Returns the address of a link to the coordinator that loses everything while it is cut."""
+    server = socket.create_server(("127.0.0.1", 0))
+
+    def pump(source, target):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                if not is_cut.is_set():
+                    target.sendall(data)
+
+    def serve():
+        while True:
+            near = server.accept()[0]
+            far = socket.create_connection(("127.0.0.1", int(endpoint.rpartition(":")[2])))
+            for ends in (near, far), (far, near):
+                threading.Thread(target=pump, args=ends, daemon=True).start()
+
+    threading.Thread(target=serve, daemon=True).start()
+    return f"tcp://127.0.0.1:{server.getsockname()[1]}"
+
+
+def test_finished_and_restarted_meanwhile(lab):
+    _, endpoint = lab.coordinator("tcp://127.0.0.1:*", "--lease", "2s")
+    is_cut = threading.Event()
+    first = lab.agent(relay(endpoint, is_cut), "a", "--slots", "1")
+    lab.write("project/trial.sh", TRIAL.format(top=lab.folder))
+    more = "run: {checkpoint: local}"
+    lab.winnow("submit", lab.write("project/sweep.yaml", SWEEP.format(more=more)))
+    wait_for("the first steps", lambda: steps(lab) == 30)
+    is_cut.set()
+    lab.agent(endpoint, "b", "--slots", "1")
+    wait_for("the copy's step", lambda: steps(lab) == 1)
+    lab.write("go", "")
+    lab.write("end", "")
+    spool = Path(lab.path("agents", "a", "spool"))
+    wait_for("the report of its end", lambda: b"winnow-files/model.txt" in spool.read_bytes())
+    first.signal(signal.SIGTERM)
+    first.wait()
+    lab.agent(endpoint, "a", "--slots", "1")
+    wait_for("the sweep", lambda: lab.state("s") == "finished")
+    equal([trial["value"] for trial in lab.json("trials", "s")], [50])
+
+
 if __name__ == "__main__":
-    main(test_still_running, test_finished_meanwhile)
+    main(test_still_running, test_finished_meanwhile, test_finished_and_restarted_meanwhile)

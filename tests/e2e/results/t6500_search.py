@@ -46,7 +46,7 @@ def bare_names(lab):
         lab.winnow("run", "-q", lab.write("bare.yaml", f"""sweep: 1
 name: {name}
 command: [sh, -c, 'echo {output}']
-objective: {{metric: loss}}
+objective: {{metric: loss}}  # reads WINNOW_PARAMS
 space: {space}
 search: {{sampler: grid}}
 """))

@@ -222,11 +222,15 @@ def check_groups(api, rng, selection):
     for run in selection.runs:
         groups.setdefault(run.group(key), []).append(
             math.nan if run in summaries else run.values.get("metrics.loss", math.nan))
+    parents = {run.parent for run in selection.runs
+               if run.parent and run.group(key) == run.parent.group(key)}
+    sizes = {value: sum(run.group(key) == value and run not in parents for run in selection.runs)
+             for value in groups}
     values = list(groups)
     descending, by_size = rng.random() < 0.5, rng.random() < 0.5
     sort_by(values, key, lambda value: value, descending and not by_size)
     if by_size:
-        values.sort(key=lambda value: len(groups[value]), reverse=descending)
+        values.sort(key=sizes.get, reverse=descending)
     offset = rng.randrange(3)
     got = api.v1("groups", group_by=key, columns='["metrics.loss"]', offset=offset, limit=8,
                  order_by=("runs" if by_size else quoted(key)) + " desc" * descending,
@@ -235,7 +239,7 @@ def check_groups(api, rng, selection):
     for group in got["groups"]:
         group["value"] = group_of(key, group["value"])
     equal([(group["value"], group["runs"]) for group in got["groups"]],
-          [(value, len(groups[value])) for value in values[offset:offset + 8]], selection.fields)
+          [(value, sizes[value]) for value in values[offset:offset + 8]], selection.fields)
     for group in got["groups"]:
         losses = [loss for loss in groups[group["value"]] if not math.isnan(loss)]
         equal("loss" in group["metrics"], bool(losses))

@@ -13,7 +13,7 @@ SWEEP = """sweep: 1
 name: known
 command: [sh, -c, "if [ {b} = bad ] && [ {n} -ge 4 ]; then echo step {n}: no room >&2; exit 3; fi;
   echo loss={n}"]
-objective: {metric: loss}
+objective: {metric: loss}  # reads WINNOW_PARAMS
 space:
   n: {int: [1, 6]}
   b: {choice: [good, bad, other]}

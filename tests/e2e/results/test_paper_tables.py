@@ -240,7 +240,7 @@ def diverged_seeds(lab):
     lab.write("t.sh", "echo acc=$1$2\n")
     lab.winnow("run", file, "--http", "none", status=None)
     lab.winnow("retry", "first")
-    lab.winnow("run", file, "--http", "none")
+    lab.winnow("run", file, "--continue", "--http", "none")
     result = lab.json("table", "first")[0]["metrics"]["acc"]
     equal((result["mean"], result["runs"], lab.json("best", "first")[0]["value"]), (22, 3, 22))
     assert "not a number" not in lab.winnow("failures", "first").out

@@ -13,7 +13,7 @@ SWEEP = """sweep: 1
 name: {name}
 command: [sh, -c, "for i in 1 2 3; do echo step=$i loss={{a}} other=$i; done;
   test {{n}} -lt {fail}"]
-objective: {{metric: loss}}
+objective: {{metric: loss}}  # reads WINNOW_PARAMS
 space:
   a: {{float: [0.001, 1], scale: log}}
   n: {{int: [1, 5]}}

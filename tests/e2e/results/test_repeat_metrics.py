@@ -36,7 +36,7 @@ def earlier_release(lab: Lab) -> None:
     with closing(sqlite3.connect(f"{lab.home}/store.db")) as db, db:
         equal(db.execute("UPDATE latest SET value = 1 WHERE value = 12").rowcount, 1)
         db.executescript("DROP VIEW v_run_results; DROP TABLE selected_values;"
-                         " PRAGMA user_version = 9")
+                         " DROP TABLE file_receipts; PRAGMA user_version = 9")
     equal(lab.json("show", "mean/0")["metrics"]["cube"], 12)
     run(lab, "median")
     equal(len(lab.json("trials", "mean", "--filter", "metrics.cube = 12")), 1)

@@ -40,7 +40,8 @@ def trial(number, space, params, values=None, state="COMPLETE", curve=(), attrs=
         number=number, state=SimpleNamespace(name=state), params=params, values=values,
         distributions={name: distribution(space[name]) for name in params},
         intermediate_values=dict(curve), user_attrs=attrs or {},
-        system_attrs={"constraints": limits} if limits else {},
+        system_attrs={f"constraints:{name}": value for name, value in limits.items()}
+        if isinstance(limits, dict) else {"constraints": limits} if limits else {},
         datetime_start=None if state == "WAITING" else start,
         datetime_complete=start + datetime.timedelta(seconds=5) if ended else None)
 

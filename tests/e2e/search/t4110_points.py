@@ -3,7 +3,7 @@
 
 from lab import equal, main
 
-SWEEP = ("sweep: 1\nname: s\ncommand: [sh, -c, 'echo v={n}']\n"
+SWEEP = ("sweep: 1\nname: s\ncommand: [sh, -c, 'echo v={n} # {k}']\n"
          "objective: {metric: v, goal: max}\nspace:\n  n: {int: [0, 1000]}\n"
          "  k: [a, b]\nbudget: {trials: 3}\n")
 

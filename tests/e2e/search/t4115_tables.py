@@ -156,7 +156,7 @@ def own_curves(lab):
 
 def curves_of_others(lab):
     """Histories are learning curves under other names too; last results are none."""
-    text = ("sweep: 1\nname: s\ncommand: 'true {lr}'\nbudget: {trials: 9}\n"
+    text = ("sweep: 1\nname: s\ncommand: 'true {lr} {epoch}'\nbudget: {trials: 9}\n"
             "objective: {metric: loss}\n"
             "space: {lr: {float: [0, 1]}, epoch: {int: [1, 9]}}\n")
     path = lab.write("s.yaml", text)

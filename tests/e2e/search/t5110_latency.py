@@ -20,7 +20,7 @@ def stops(lab):
     lab.write("trial.py", TRIAL)
     path = lab.write("sweep.yaml", f"""sweep: 1
 name: stops
-command: [python3, trial.py, {lab.path("noted")}]
+command: [python3, trial.py, {lab.path("noted")}, "{{x}}"]
 objective: {{metric: loss, goal: min}}
 space: {{x: {{float: [0, 1]}}}}
 stop: {{pruner: threshold, upper: 5}}

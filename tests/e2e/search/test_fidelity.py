@@ -50,7 +50,7 @@ def has(text, *parts):
 
 def only_full_trials_count(lab):
     file = write(lab, "trials: 12, target: 20, patience: 4",
-                 "project: {copy: true}\nkeep_files: {best: 1}")
+                 "project: {copy: true}\nkeep_files: {best: 1, others: 0B}")
     has(lab.winnow("plan", file).out, "epochs = 6 at first", "epochs = 17 from trial 5",
         "epochs = 50 from trial 9")
     summary = run(lab, "run", file)

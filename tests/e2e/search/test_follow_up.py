@@ -74,7 +74,7 @@ def restrictions_and_earlier_results(lab):
     run(lab, lab.write("old/s.yaml", """sweep: 1
 name: two-7
 command: sh f.sh {a} {b}
-objectives: [{metric: loss, goal: min}, {metric: size, goal: min}]
+objectives: [{metric: loss, goal: min}, {metric: size, goal: min}]  # reads WINNOW_PARAMS
 space:
   a: {int: [2, 5]}
   b: {int: [1, a]}

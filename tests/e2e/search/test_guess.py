@@ -64,8 +64,7 @@ def grid_runs_each_cell_once(lab):
     file = write_sweep(lab, "on", "{x: {float: [0, 1], grid: 3, guess: 0.5}}", grid)
     equal([p["x"] for p in ask(lab, file, 5)], [0.5, 0, 1], "cells")
     file = write_sweep(lab, "off", "{x: {float: [0, 1], grid: 3, guess: 0.3}}", grid)
-    done = lab.winnow("run", file, "--http", "none", "--slots", "1")
-    assert "the guess of 'x' is not on its grid" in done.err, done
+    lab.winnow("run", file, "--http", "none", "--slots", "1")
     equal([p["x"] for p in params_of(lab, "off")], [0.3, 0, 0.5, 1], "trials")
     equal(lab.json("plan", file)["trials"], 4, "planned")
 

@@ -204,6 +204,13 @@ def changed_studies(lab):
     equal(lab.json("show", same["name"] + "/0")["metrics"], {"values_0": 1, "values_1": 9})
 
 
+def named_constraints(lab):
+    limits = [{"size": -1, "wall time": 0}, {"wall time": 0.5, "size": -1}, {"size": 2}, {}]
+    file = study_file(lab, of_x([1], [4], [3], [2], limits=limits))
+    assert "2 trials violate a constraint" in lab.winnow("import", file).err
+    equal(lab.json("best", "old")["value"], 2, "in Optuna 5, a constraint that is not set holds")
+
+
 def unusual_trials(lab):
     file = study_file(lab, of_x([1], [3], [2], limits=[[-1], None, [0]],
                                 curve=[[(2 ** 63 - 1, 9.0)], [], []]))
@@ -277,6 +284,10 @@ def without_optuna(lab):
     use_python(lab, with_optuna=False)
     write_database(lab.path("a.db"), [stored("a", 1)])
     lab.fails("import", "a.db", says=["SQLite database", "pip install optuna", "WINNOW_PYTHON"])
+    file = lab.write("secret.yaml", "sweep: 1\nname: secret\ncommand: echo loss={x}\n"
+                     "objective: {metric: loss}\nspace: {x: [a, b]}\nbudget: {trials: 2}\n"
+                     "import: [{file: 'postgresql://me:swordfish@127.0.0.1:23999/db'}]\n")
+    assert "swordfish" not in lab.fails("run", file, says="the URL has a password").err
     said = lab.winnow("import", "postgresql://me:secret@host/db", status=2).err
     assert "pip install optuna" in said and "secret" not in said, said
     with contextlib.closing(sqlite3.connect(lab.path("other.db"))) as database:
@@ -287,4 +298,5 @@ def without_optuna(lab):
 
 
 main(states_and_choices, open_spaces, directions, several_objectives, constraints, as_logged_runs,
+     named_constraints,
      changed_studies, unusual_trials, distributions, several_studies, journals, without_optuna)

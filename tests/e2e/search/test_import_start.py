@@ -106,5 +106,24 @@ def mistakes_are_explained(lab):
     equal(len(lab.json("ls")), 1, "sweeps")
 
 
-main(related_task_with_another_space, related_task_with_constraints_and_objectives, related_file,
+def results_survive_a_changed_space(lab):
+    record(lab, "old", "{x: {float: [0, 1]}, gone: [a, b]}",
+           [({"x": 0.1, "gone": "a"}, {"value": 1}), ({"x": 0.2, "gone": "b"}, {"value": 2})])
+    for name, space in (("new", "{x: {float: [0, 1]}, depth: {int: [1, 9], guess: 3}}"),
+                        ("bare", "{x: {float: [0, 1]}, depth: {int: [1, 9]}}"),
+                        ("alien", "{depth: {int: [1, 9], guess: 3}}")):
+        ask_tell(lab, write_sweep(lab, name, space), [])
+    done = lab.winnow("import", "new", "--from", "old")
+    assert "without 'depth'" in done.err and "'gone' varies" in done.err, done
+    equal(imported(lab, "new"), 2)
+    ask_tell(lab, lab.path("new.yaml"), [{"ask": True}, {"tell": 0, "value": 1}])
+    third = write_sweep(lab, "third", "{x: {float: [0, 1]}, depth: {int: [1, 9], guess: 8}}",
+                        "import: [{sweep: new}, {sweep: old}]")
+    assert "its guess, 3" in ask_tell(lab, third, [])[1]
+    lab.fails("import", "bare", "--from", "old", says="as its `guess`")
+    lab.fails("import", "alien", "--from", "old", says="2 outside")
+
+
+main(results_survive_a_changed_space,
+     related_task_with_another_space, related_task_with_constraints_and_objectives, related_file,
      results_count_once_before_the_first_trial, mistakes_are_explained)

@@ -20,8 +20,9 @@ echo loss=$v
 
 
 def write(lab, more="budget: {trials: 8}", then="", space="open", args=""):
-    # A trial that is starting must not read a truncated script.
-    os.replace(lab.write("train.new", PROGRAM % then), lab.path("train.sh"))
+    # A newer script counts as a changed project, and a starting trial must not read half of one.
+    if not os.path.exists(lab.path("train.sh")) or lab.read("train.sh") != PROGRAM % then:
+        os.replace(lab.write("train.new", PROGRAM % then), lab.path("train.sh"))
     return lab.write("s.yaml", f"""sweep: 1
 name: s
 project: {{package: false}}
@@ -172,7 +173,7 @@ def values_that_do_not_fit(lab):
     run(lab, file)
     before = lab.json("trials", "s")
     script(lab, program % (20, 29))
-    assert "so nothing ran" in run(lab, file).err
+    lab.fails("run", file, "--http", "none", status=1, says="pass --continue")
     equal(lab.json("reproduce", "s/0", "--http", "none")["same"], True)
     again = lab.winnow("reproduce", "s/0", "--current", "--http", "none", status=1)
     assert "parameter x" in again.out, again.out

@@ -137,6 +137,9 @@ def a_stopped_population_continues(lab):
     assert "waits" in lab.winnow("explain", "s/0").out + lab.winnow("explain", "s/1").out
     lab.winnow("stop", "s")
     running.wait()
+    best = lab.json("best", "s")
+    equal(best["phase"], "standby")
+    equal(len(json.loads(lab.winnow("artifacts", "s/best", MODEL, "--to", "-").out)), best["step"])
     release(lab, 3)
     lab.winnow("edit", "s", "--resume", "--set", "stop.resample=0")
     lab.fails("edit", "s", "--set", "stop={pruner: asha}", "--set", "budget.trials=9", status=1,
@@ -180,14 +183,14 @@ def warns_of_a_restored_rate_and_slow_restarts(lab):
     equal((text.count("restores the old value"), text.count("restarts take most")), (1, 1), text)
 
 
-def warns_of_steps_in_another_unit(lab):
+def fails_with_steps_in_another_unit(lab):
     file = write(lab)
     lab.write("p/train.py", "import time\nopen('last.ckpt', 'w').write('0')\n"
               "for step in range(100, 10**6, 100):\n"
               "    print(f'step={step} score=1', flush=True)\n"
               "    open('last.ckpt', 'w').write(str(step))\n    time.sleep(0.2)\n")
-    text = said(lab.winnow("run", file, "--set", "stop.population=2", *LOCAL))
-    equal(text.count("went straight to step 100, beyond stop.max"), 1, text)
+    text = said(lab.winnow("run", file, "--set", "stop.population=2", *LOCAL, status=1))
+    assert "no member was ranked: the program reports 'score'" in text and " 100" in text, text
 
 
 def warns_of_a_program_that_does_not_save(lab):
@@ -198,5 +201,5 @@ def warns_of_a_program_that_does_not_save(lab):
 main(one_slot_trains_each_step_once, a_signal_pauses_a_program_without_steps,
      an_output_directory_is_copied, a_stopped_population_continues,
      survives_losses_without_shared_files, copies_of_one_member_differ,
-     warns_of_a_restored_rate_and_slow_restarts, warns_of_steps_in_another_unit,
+     warns_of_a_restored_rate_and_slow_restarts, fails_with_steps_in_another_unit,
      warns_of_a_program_that_does_not_save)

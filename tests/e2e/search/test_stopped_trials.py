@@ -113,13 +113,6 @@ def plan_promises_only_possible_savings(lab):
         assert text in lab.winnow("plan", file).out, (stop, trials)
 
 
-def a_pruner_with_the_wrong_goal_is_reported(lab):
-    for goal, warned in ("", True), (", goal: min", False):
-        file = write_sweep(lab, "s", LINE, f"stop: {{pruner: asha, metric: val_loss{goal}}}",
-                           objective="objective: {metric: acc, goal: max}")
-        equal("set stop.goal to min" in lab.winnow("plan", file).err, warned)
-
-
 def plots_rank_pruned_trials_as_best_does(lab):
     file = write_sweep(lab, "s", LINE, "stop: {pruner: patience, patience: 1}", trials=2,
                        objective="objective: {metric: loss, read: best}")
@@ -134,7 +127,7 @@ def plots_rank_pruned_trials_as_best_does(lab):
     assert "1 trial 1," in lab.winnow("plot", "curves", "s").out
 
 
-main(a_pruner_with_the_wrong_goal_is_reported, plots_rank_pruned_trials_as_best_does,
+main(plots_rank_pruned_trials_as_best_does,
      the_sampler_leaves_stopped_points, slow_starters_reach_the_front,
      a_forecast_is_no_worse_than_the_best_report,
      values_are_read_as_a_value_is, a_pruner_without_a_curve_is_reported,

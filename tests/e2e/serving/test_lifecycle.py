@@ -306,21 +306,6 @@ def interrupted_check(lab):
     equal(lab.state("check"), "stopped")
 
 
-def outdated_worker(lab):
-    """A worker of the first release exits with this error unless it gets a token."""
-    path = model(lab, "old")
-    lab.write("old/model.sh", """[ -n "$WINNOW_PARAM_TOKEN" ] || {
-    echo 'winnow: this is no token to join with' >/proc/$PPID/fd/2
-    kill -9 $PPID
-    exit
-}
-while read -r row; do echo 3; done
-""")
-    result = lab.winnow("score", path, "rows.csv", "--replicas", "1", *NO_WEB)
-    equal(result.out.splitlines()[1:], ["1,1,3", "2,1,3"])
-    assert "an agent is outdated" in result.err, str(result)
-
-
 def logs_are_kept(lab):
     """Scoring displaces neither the logs of other models nor those of its model's servers."""
     _, endpoint = lab.coordinator()
@@ -346,6 +331,6 @@ def first_model(lab):
     equal(lab.winnow("score", "m/1", "rows.csv", *NO_WEB).out.splitlines()[1], "1,1,1")
 
 
-main(several_attached, killed_and_back, ping_and_connect, registered_again, outdated_worker,
+main(several_attached, killed_and_back, ping_and_connect, registered_again,
      logs_are_kept, first_model, slots_are_full, second_server, interrupted_check, keeps_capacity,
      early_requests, slow_start, polling_model, sleeping_helpers)

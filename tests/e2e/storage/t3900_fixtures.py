@@ -129,7 +129,11 @@ def copy_follows_the_home(lab):
     equal(len(lab.json("trials", "cut")), 12)
     equal(copies(lab), [])
 
+    os.unlink(lab.path("cache/winnow/.limit"))
+    lab.json("ls")
+    equal(len(copies(lab)), 1)
     assert "from store schema 7" in lab.winnow("pause", "cut").err
+    equal(copies(lab), [])
     equal(schema(path), lab.json("version")["store"])
 
 

@@ -16,7 +16,7 @@ def sweep(name, script, trials=1, more=""):
     return f"""sweep: 1
 name: {name}
 command: [sh, -c, {lab_module.json.dumps(script)}]
-objective: {{metric: v}}
+objective: {{metric: v}}  # reads WINNOW_PARAMS
 space: {{x: {{int: [1, {trials}]}}}}
 search: {{sampler: grid}}
 {more}"""
@@ -58,7 +58,7 @@ def lists_and_fetches(lab):
         printf now >mine-$WINNOW_PARAM_X
         winnow log artifact ./mine-$WINNOW_PARAM_X --as logged || exit 9
         printf later >mine-$WINNOW_PARAM_X
-        echo v=1""", trials=2))
+        echo v=1""", trials=2, more="keep_files: false"))
     lab.winnow("run", "s.yaml")
     files = here(lab, "last/0")
     equal(files, {"a.txt": sha(b"a1"), "sub/b": sha(b"same"), "logged": sha(b"now")})
@@ -278,7 +278,8 @@ def working_directory(lab):
                                        "printf d >plots/deep/new.png; printf t >t.txt;"
                                        "printf own >$WINNOW_ARTIFACTS/own; echo v=1",
                               more="artifacts: ['plots/*.png', 'train.*']\n"))
-    expected = {"plots/new.png": sha(b"p"), "own": sha(b"own")}
+    expected = {"plots/new.png": sha(b"p"), "own": sha(b"own"), "winnow-files/t.txt": sha(b"t"),
+                "winnow-files/plots/deep/new.png": sha(b"d")}
     lab.winnow("run", "s.yaml")
     equal(here(lab, "last/0"), expected)
     # In a copy all files are new, but not the trial's.

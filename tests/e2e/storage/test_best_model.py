@@ -148,7 +148,7 @@ def test_runner_up_wins_after_confirm(lab: Lab) -> None:
     write_sweep(lab, MODEL, after=f"[ -e {lab.path('flip')} ] && echo loss=-$1 || echo loss=$1",
                 keep_files={"best": 3, "size": "5MiB"})
     lab.winnow(*RUN)
-    equal(kept(lab), {1: set(MODEL), 2: set(MODEL), 3: {"log.txt"}})
+    equal(kept(lab), {1: set(MODEL), 2: set(MODEL), 3: {"log.txt"}, 4: {"log.txt"}})
     lab.write("flip", "")
     lab.winnow("confirm", "s", "-k", "2", "--repeats", "2", "--http", "none")
     check_stored(lab, MODEL, "2")

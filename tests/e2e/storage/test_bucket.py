@@ -22,7 +22,7 @@ def sweep(name, script, trials=1):
     return f"""sweep: 1
 name: {name}
 command: [sh, -c, {json.dumps(script)}]
-objective: {{metric: v}}
+objective: {{metric: v}}  # reads WINNOW_PARAMS
 space: {{x: {{int: [1, {trials}]}}}}
 search: {{sampler: grid}}
 project: {{package: false}}

@@ -13,8 +13,8 @@ from lab import equal, grid, main, repo, wait_for
 
 ERRORS = re.findall(r"X\((ERR_\w+),", Path(repo("base", "err.h")).read_text())
 # Envelopes of proto/winnow.proto.
-VERSION = b"\x08\x81\x80\x04"
-REPLY = VERSION + b"\x82\x01\x06\x08\x01\x1a\x02{}"
+VERSION = b"\x08\x82\x80\x04"
+REPLY = VERSION + b'\x82\x01\x1e\x08\x01\x1a\x1a{"program":"winnow 0.7.0"}'
 REFUSE = VERSION + b"\x4a\x02\x08" + bytes([ERRORS.index("ERR_CLOSED")])
 
 

@@ -35,6 +35,7 @@ HOMES = {
     "adf0e44d": ("releases/adf0e44d.db", about_sweep("grid") + ABOUT_MODELS),
     "f5008f42": ("releases/f5008f42.db", about_sweep("grid") + ABOUT_MODELS),
     "0.7.0": ("releases/0.7.0.db", about_sweep("grid") + ABOUT_MODELS),
+    "0.8.0": ("releases/0.8.0.db", about_sweep("grid") + ABOUT_MODELS),
 }
 
 
@@ -57,6 +58,8 @@ def stored_answers(release):
 
 
 def parse(command, text):
+    # The migration appends this former default to the stored file.
+    text = text.replace("spelling: canonical\\n", "")
     return parse_table(text) if command.endswith("csv") else parse_json(text)
 
 

@@ -57,7 +57,7 @@ def forbidden_share(lab):
         path = lab.write("sweep.yaml", f"""sweep: 1
 name: s
 command: echo loss={{x}}
-objective: {{metric: loss}}
+objective: {{metric: loss}}  # reads WINNOW_PARAMS
 space: {{x: {{float: [0, 1]}}, y: {{float: [0, 1]}}}}
 forbid: [{forbid}]
 budget: {{trials: 9}}
@@ -75,7 +75,7 @@ def points_are_counted(lab):
         path = lab.write("sweep.yaml", f"""sweep: 1
 name: s
 command: echo loss={{a}}
-objective: {{metric: loss}}
+objective: {{metric: loss}}  # reads WINNOW_PARAMS
 space: {{{space}}}
 {more}
 search: {{sampler: random}}
@@ -104,7 +104,7 @@ def doubts(lab):
     text = """sweep: 1
 name: d
 command: %s
-objective: {metric: loss}
+objective: {metric: loss}  # reads WINNOW_PARAMS
 space: {x: [007, 8, 9]}
 search: {sampler: grid}
 """

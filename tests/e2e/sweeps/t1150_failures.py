@@ -41,13 +41,13 @@ def first_reason(lab):
     """`run`, `ls` and `explain` tell what the first trial died of, since the sweep went on last."""
     for program, reason in REASONS:
         lab.write("train.py", program + "\n")
-        path = lab.write("sweep.yaml", grid("g", 3, 1, "python3 train.py"))
+        path = lab.write("sweep.yaml", grid("g", 3, 1, "python3 train.py {x}"))
         result = lab.winnow("run", "--new", path, "--slots", "1", status=1)
         assert "g/0 failed: " in result.err and reason in result.err, result
         assert reason in lab.winnow("explain").out, lab.winnow("explain")
         assert reason in lab.json("ls")[0]["failure"]["reason"]
     lab.write("train.py", "raise SystemExit('something else')\n")
-    path = lab.write("sweep.yaml", grid("g", 3, 2, "python3 train.py"))
+    path = lab.write("sweep.yaml", grid("g", 3, 2, "python3 train.py {x} {y}"))
     lab.winnow("run", "--new", path, "--slots", "1", status=1)
     lab.write("train.py", "raise SystemExit('and now this')\n")
     result = lab.winnow("resume", "last", "--slots", "1", status=1)

@@ -11,7 +11,7 @@ TRAIN = "for step in 1 2 3; do echo loss=$(($1 * step)) step=$step; done\n"
 SWEEP = """sweep: 1
 name: s
 command: [sh, train.sh, "{x}"]
-objective: {metric: loss}
+objective: {metric: loss}  # reads WINNOW_PARAMS
 space:
   x: {int: [1, 9]}
   kind: ['1', 2, [3, 4], null]

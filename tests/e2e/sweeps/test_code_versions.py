@@ -12,10 +12,10 @@ UPDATED = "updated the sweep's snapshot with the changed files "
 MIXED = "the code changed between runs "
 
 
-def run(lab, trials, more="", command="sh t.sh {x}", place=LOCAL, status=0):
+def run(lab, trials, more="", command="sh t.sh {x}", place=LOCAL, status=0, agrees=False):
     lab.write("p/s.yaml", f"sweep: 1\nname: s\ncommand: {command}\nobjective: {{metric: loss}}\n"
               f"space: {{x: {{float: [0, 1]}}}}\nbudget: {{trials: {trials}}}\n{more}")
-    return text_of(lab.winnow("run", "p/s.yaml", *place, status=status))
+    return text_of(lab.winnow("run", "p/s.yaml", *place, *["--continue"] * agrees, status=status))
 
 
 def text_of(result):
@@ -34,8 +34,9 @@ def next_command_takes_edits(lab, place=LOCAL):
     script(lab, 1, f"echo 'echo loss=2' >{lab.folder}/p/t.sh")
     text = run(lab, 2, FROZEN, place=place)
     assert "changed" not in text, text
-    assert UPDATED not in run(lab, 2, FROZEN, place=place)
-    text = run(lab, 3, FROZEN, place=place)
+    assert "--continue" in run(lab, 2, FROZEN, place=place, status=1)
+    assert UPDATED not in run(lab, 2, FROZEN, place=place, agrees=True)
+    text = run(lab, 3, FROZEN, place=place, agrees=True)
     assert UPDATED + "('t.sh')" in text and "before an edit" not in text, text
     equal(values(lab), [1, 1, 2])
     for output in [text, text_of(lab.winnow("best", "s")), text_of(lab.winnow("table", "s"))]:
@@ -51,7 +52,7 @@ def ignored_library_is_frozen(lab):
     script(lab, "$loss", ". third_party/lib/net.sh; test -s third_party/lib/weights.pt || exit 1; "
                          f"echo loss=2 1<>{library}")
     run(lab, 2, FROZEN, "env WINNOW_FLUSH=0 sh t.sh {x}")
-    text = run(lab, 3, FROZEN, "env WINNOW_FLUSH=0 sh t.sh {x}")
+    text = run(lab, 3, FROZEN, "env WINNOW_FLUSH=0 sh t.sh {x}", agrees=True)
     equal(values(lab), [1, 1, 2])
     assert MIXED + "('third_party/lib/net.sh')" in text, text
 
@@ -97,7 +98,7 @@ def resume_takes_the_base_config(lab):
 def confirm_and_reproduce(lab):
     for loss in [1, 5]:
         script(lab, loss, f"echo {loss} >>{lab.folder}/ran")
-        run(lab, 1 + (loss > 1), FROZEN)
+        run(lab, 1 + (loss > 1), FROZEN, agrees=True)
     script(lab, 2, f"echo 2 >>{lab.folder}/ran")
     lab.winnow("reproduce", "s/0")
     lab.winnow("confirm", "s", "-k", "1", "--repeats", "2", *LOCAL)
@@ -110,10 +111,11 @@ def cells(lab):
     script(lab, 1)
     run(lab, 1, FROZEN + "matrix: {m: [a]}", "sh t.sh {m} {x}")
     script(lab, 2)
-    text = run(lab, 1, FROZEN + "matrix: {m: [a, b]}", "sh t.sh {m} {x}")
+    text = run(lab, 1, FROZEN + "matrix: {m: [a, b]}", "sh t.sh {m} {x}", agrees=True)
     equal((text.count(MIXED), text.count(UPDATED)), (1, 0), text)
     script(lab, 3)
-    text = run(lab, 2, FROZEN + "matrix: {m: [a, b]}", "sh t.sh {m} {x}")
+    assert "--new" in run(lab, 2, FROZEN + "matrix: {m: [a, b]}", "sh t.sh {m} {x}", status=1)
+    text = run(lab, 2, FROZEN + "matrix: {m: [a, b]}", "sh t.sh {m} {x}", agrees=True)
     equal((text.count(MIXED), text.count(UPDATED)), (1, 1), text)
     equal(text_of(lab.winnow("best", "s")).count(MIXED), 1)
 
@@ -123,7 +125,8 @@ def preload(lab):
               f"open('{lab.folder}/p/model.py', 'w').write('LOSS = 22')")
     lab.write("p/model.py", "LOSS = 1")
     for trials in [2, 3]:
-        run(lab, trials, FROZEN + "run: {preload: true}", sys.executable + " t.py {x}")
+        run(lab, trials, FROZEN + "run: {preload: true}", sys.executable + " t.py {x}",
+            agrees=True)
     equal(values(lab), [1, 1, 22])
 
 
@@ -152,7 +155,7 @@ def only_used_files_count(lab):
     run(lab, 1, FROZEN)
     for trials, (name, counts) in enumerate(files.items(), 2):
         lab.write(f"p/{name}", "a: 1 # edited\n")
-        text = run(lab, trials, FROZEN)
+        text = run(lab, trials, FROZEN, agrees=counts)
         equal(name in text.partition(MIXED)[2], counts, text)
 
 
@@ -163,9 +166,9 @@ def words_are_no_imports(lab):
                                     "net.py"], 1):
         for name in names.split():
             lab.write(f"p/{name}", f"a: 1 # {trials}\n")
-        texts.append(run(lab, trials, command=sys.executable + " t.py {x}"))
+        texts.append(run(lab, trials, command=sys.executable + " t.py {x}", agrees=trials == 3))
     assert "changed" not in texts[1], texts[1]
-    assert "started ('net.py')" in texts[2] and MIXED + "('net.py')" in texts[2], texts[2]
+    assert "has changed" not in texts[2] and MIXED + "('net.py')" in texts[2], texts[2]
 
 
 def edit_in_place(lab):
@@ -175,7 +178,7 @@ def edit_in_place(lab):
     text = run(lab, 3)
     assert text.count("project.freeze") == 1 and "has changed" not in text, text
     lab.write("p/c.yaml", "a: 1\n")
-    text = run(lab, 4)
+    text = run(lab, 4, agrees=True)
     assert "trials 0, 3 ran version 1; trials 1-2 ran version 2" in text, text
 
 

@@ -53,7 +53,8 @@ def expect_each_point_once(project: Project) -> None:
 def advice(kind: str, state: str) -> Callable[[Lab], None]:
     def test(lab: Lab) -> None:
         project = fail_and_fix(lab, kind, state)
-        err = lab.winnow("run", "s.yaml", "--http", "none").err
+        agreed = ["--continue"] * (state == "finished")
+        err = lab.winnow("run", "s.yaml", "--http", "none", *agreed).err
         assert state == "paused" or "--new" not in err, err
         for pattern in ("failed trials: winnow (.*)", "continue with winnow (.*)"):
             err = lab.winnow(*shlex.split(re.findall(pattern, err)[0])).err
@@ -69,6 +70,8 @@ def in_terminal(lab: Lab, answer: bytes, shell: str = "exec %s",
     while terminal.read():
         if terminal.output.endswith(QUESTION):
             os.write(terminal.fd, answer)
+        elif terminal.output.endswith(b"start a new sweep? [c/N] "):
+            os.write(terminal.fd, b"c\n")
     return terminal.finish().encode()
 
 
@@ -76,7 +79,7 @@ def question(kind: str, state: str) -> Callable[[Lab], None]:
     def test(lab: Lab) -> None:
         project = fail_and_fix(lab, kind, state)
         if state == "finished":
-            assert QUESTION not in in_terminal(lab, b"\n", "%s; exit $?")
+            assert QUESTION not in in_terminal(lab, b"\n", "%s; exit $?", "run s.yaml --continue")
             assert QUESTION in in_terminal(lab, b"n\n")
             equal(lab.counts("s")["failed"], 2)
         assert QUESTION in in_terminal(lab, b"\n")
@@ -112,7 +115,8 @@ def snapshot_with_results_is_kept(lab: Lab) -> None:
     run.signal(signal.SIGINT)
     run.wait()
     lab.write("trial.sh", "echo value=0\n")
-    err = lab.winnow(*RUN).err
+    assert "--continue" in lab.winnow(*RUN, status=1).err
+    err = lab.winnow("resume", "s", "--http", "none").err
     assert "keeps using its snapshot" in err and "program has changed" not in err, err
     equal([trial.get("value") for trial in lab.json("trials", "s")], [None, None, 3, 4, 5])
 
@@ -146,7 +150,7 @@ def sampler_returns_to_a_repaired_choice(lab: Lab) -> None:
     for script, trials in [(BUG + fixed, 20), (fixed, 50)]:
         lab.write("trial.sh", script)
         lab.write("s.yaml", text % trials)
-        lab.winnow(*RUN)
+        lab.winnow(*RUN, "--continue")
     assert project.starts("s").count("2") >= 8, project.starts("s")
     lab.check_replay()
 

@@ -178,7 +178,7 @@ def failed_cells_run_again(lab: Lab) -> None:
     equal(table(lab), {"b flat": 110, "b deep": 210})
     assert "lists: paper.a.flat" in lab.winnow("importance", "paper", status=2).err
     lab.write("p/t.sh", lab.read("p/t.sh").replace("broken", "fixed").replace("here", "new"))
-    equal(ran_by(lab, "run", write(lab, "b, a")), runs("a", place="new"))
+    equal(ran_by(lab, "run", write(lab, "b, a"), "--continue"), runs("a", place="new"))
     equal(len(table(lab)), 4)
     equal(ran_by(lab, "confirm", "paper", "-k", "1", "--repeats", "2"),
           runs("a", xs=[1], seeds=(1, 2), place="new") + runs("b", xs=[1], seeds=(1, 2)))

@@ -340,6 +340,7 @@ ROUTES = {
         path="/ajax-api/2.0/mlflow/upload-artifact?run_uuid={run}&path=f{n}"),
     "page_has_route": case(NOTHING, method="GET", path="/"),
     'V1_PREFIX "events"': case(LIST, method="GET", path="/api/winnow/v1/events"),
+    'V1_PREFIX "changes"': case(LIST, method="GET", path="/api/winnow/v1/changes"),
     '"/openapi.json"': case(LOGIN, method="GET", path="/openapi.json"),
     '"/metrics"': case(LIST, method="GET", path="/metrics"),
     '"/health"': case(NOTHING, method="GET", path="/health"),

@@ -35,7 +35,7 @@ int main(int argc, char **argv)
     const struct where where = { .home = is_home ? argv[2] : "",
                                  .connect = is_home ? NULL : argv[2] };
     AUTO_JSON json_t *args = json_loads(argv[4], 0, NULL);
-    struct err err = { 0 };
+    struct err err = {};
     if (print_response(&where, argv[3], args, &err) != ERR_OK) {
         (void)fprintf(stderr, "%s\n", err.msg);
         return 1;

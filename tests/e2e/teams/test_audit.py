@@ -226,7 +226,7 @@ def approved_aliases(lab):
     lab.write("train.sh", "echo w >model; echo x=1\n")
     lab.write("sweep.yaml", "sweep: 1\nname: s\ncommand: sh train.sh\n"
               "objective: {metric: x, goal: max}\nspace: {a: {float: [1, 9]}}\n"
-              "budget: {trials: 1}\nmodel: {path: model, register: m}\n"
+              "budget: {trials: 1}  # reads WINNOW_PARAMS\nmodel: {path: model, register: m}\n"
               f"notify: {{url: '{receiver.url}/n', on: [model]}}\n")
     lab.winnow("run", "sweep.yaml", "-q")
     lab.tracking()
@@ -254,7 +254,7 @@ def chats(lab):
     line = "Error <!channel> <users/all> @everyone &#64;here [a](b) https://x www.evil.org"
     lab.write("train.sh", f"echo '{line}'; sleep 600\n")
     lab.write("sweep.yaml", "sweep: 1\nname: s\ncommand: sh train.sh\nobjective: {metric: x}\n"
-              "space: {a: {float: [1, 9]}}\nbudget: {trials: 1}\n"
+              "space: {a: {float: [1, 9]}}  # reads WINNOW_PARAMS\nbudget: {trials: 1}\n"
               "on_log: [{match: Error, do: fail-sweep}]\n"
               f"notify: {json.dumps([{'url': receiver.url + path} for path in paths])}\n")
     lab.winnow("run", "sweep.yaml", "-q", status=None)

@@ -58,7 +58,8 @@ def test_agents_prove_the_content(lab):
                "--connect", team.endpoint, "--key", team.keys["alice"])
     agent, other = (MockAgent(team.endpoint, team.keys[name]) for name in ("alice", "bob"))
     for mock, name in (agent, b"alice"), (other, b"bob"):
-        mock.tell(HELLO, {1: name, 2: 1, 3: name, 4: 1, 5: 1, 6: 1 << 30, 11: 1, 19: 1, 20: 1})
+        mock.tell(HELLO, {1: name, 2: 1, 3: name, 4: 1, 5: 1, 6: 1 << 30, 11: 1, 19: 1, 20: 1,
+                          23: 11})
     assignment = agent.expect(ASSIGN)
     key, run = assignment[1], assignment[2].decode()
     keep = {"run_id": run, "path": "g", "hash": digest(SECRET), "size": len(SECRET)}
@@ -99,7 +100,8 @@ def test_an_agent_that_was_given_up_keeps_its_file(lab):
     coordinator, endpoint = lab.coordinator("tcp://127.0.0.1:*", "--lease", "1s")
     lab.winnow("submit", lab.write("project/s.yaml", sweep_file("s")))
     agent = MockAgent(endpoint)
-    agent.tell(HELLO, {1: b"a", 2: 1, 3: b"a", 4: 1, 5: 1, 6: 1 << 30, 11: 1, 19: 1, 20: 1})
+    agent.tell(HELLO, {1: b"a", 2: 1, 3: b"a", 4: 1, 5: 1, 6: 1 << 30, 11: 1, 19: 1, 20: 1,
+                       23: 11})
     coordinator.wait_err("lost agent")
     agent.tell(BLOB_PUT, {1: digest(SECRET).encode(), 2: len(SECRET)})
     agent.expect(HELLO_WANTED)

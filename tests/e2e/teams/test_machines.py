@@ -30,7 +30,7 @@ def sweep(lab, name, command, more="", trials=1, folder="."):
     return lab.write(f"{folder}/{name}.yaml", f"""sweep: 1
 name: {name}
 command: {json.dumps(command)}
-objective: {{metric: x}}
+objective: {{metric: x}}  # reads WINNOW_PARAMS
 space: {{a: {{float: [1, 9]}}}}
 budget: {{trials: {trials}}}
 {more}""")

@@ -278,7 +278,7 @@ test("runs without metrics, and a report of logged runs", async () => {
   await page.getByRole("heading", { name: "try-4" }).waitFor();
 });
 
-test("the importance card shows an interaction, and a wide interval as unclear", async () => {
+test("the importance card shows an interaction, and a wide interval beside its share", async () => {
   const parameters = [
     { parameter: "n", importance: 0.35, low: 0.1, high: 0.6, headline: 1, with: { opt: 0.5 } },
     { parameter: "opt", importance: 0.01, low: 0, high: 0.02, with: { n: 0.5 } }];
@@ -286,7 +286,7 @@ test("the importance card shows an interaction, and a wide interval as unclear",
     json: { metric: "loss", trials: 16, counted: 14, stopped: 0, parameters } }));
   await open("sweeps/grid");
   const card = page.getByLabel("parameter importance");
-  await card.getByText("unclear: 10 to 60 %").waitFor();
+  await card.getByText("35 % (10 to 60 %)").waitFor();
   assert.match(await card.innerText(), /n with opt \(interaction\)\s+50 %$/);
   await page.unroute("**/importance*");
 });

@@ -197,8 +197,8 @@ test("groups show mean and deviation, expand, and are selected as a whole", asyn
   await button("Group by").click();
   await page.getByRole("dialog").getByRole("button", { name: "depth" }).click();
   assert.deepEqual(await column("Group"), ["depth = 2", "depth = 9", "depth = 10", "without depth"]);
-  // The three folds have the depth of their trial.
-  assert.deepEqual(await column("Runs"), ["8", "8", "11", "2"]);
+  // Folds have the depth of their trial, and fold-0 and epoch-0 count in place of their parents.
+  assert.deepEqual(await column("Runs"), ["8", "8", "9", "2"]);
   // Trials 1, 4, … 22 have the losses 0.25 + (6, 3, 0, 3, 6, 9, 12, 15) / 8.
   assert.equal((await column("loss"))[2], "1.09375 ± 0.63");
   await button("Expand without depth").click();

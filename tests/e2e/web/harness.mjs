@@ -90,7 +90,8 @@ export async function startBrowser(address, flags = []) {
     assert.ok(message.type() !== "error" || message.args().length === 0, message.text());
   });
   page.on("dialog", (dialog) => dialog.accept());
-  page.on("request", (request) => pendingRequests.add(request));
+  // The request for changes is always pending.
+  page.on("request", (request) => request.url().includes("/changes?") || pendingRequests.add(request));
   page.on("requestfinished", (request) => pendingRequests.delete(request));
   page.on("requestfailed", (request) => pendingRequests.delete(request));
 }

@@ -119,6 +119,8 @@ for (const sweep of SWEEPS) {
         byTest.map((x) => [x, result(x, "test"), result(x, "val")]));
       await eventually(card, result(byTest[0], "test"));
       await eventually(legend, byTest.map((x) => [`${name}/${x - 1}`, result(x, "test")]));
+      assert.deepEqual(await savedCsv(csvButton(), "metrics.test", "metrics.val"),
+        byTest.map((x) => [result(x, "test"), result(x, "val")]));
       if (seeds.length > 1) {
         await page.locator(".best-card").getByText(
           `±${deviation(runsOf(sweep, 1, "test")).toPrecision(2)} per run`).waitFor();
@@ -178,6 +180,31 @@ for (const sweep of SWEEPS) {
   });
 }
 
+test("a cell of the table is compared seed by seed, and the table is copied", async () => {
+  await open("sweeps/seeds?plot=table");
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await page.getByRole("button", { name: "Copy as LaTeX" }).click();
+  await page.getByText("Copied").waitFor();
+  assert.equal((await page.evaluate(() => navigator.clipboard.readText())).trim(),
+    winnow("table", "seeds", "-o", "latex").trim());
+  await page.getByLabel("table of results").locator("tbody a").first().click();
+  const row = (name) => () => page.locator(".comparison tr")
+    .filter({ has: page.getByRole("rowheader", { name, exact: true }) }).locator("td").allInnerTexts();
+  await eventually(row("test"), runsOf(SWEEPS[1], 1, "test").map(String));
+  await eventually(row("x"), ["1", "1", "1"]);
+});
+
+test("a filter limits the runner-up, and a syntax error selects nothing", async () => {
+  await open("sweeps/best");
+  await page.locator(".runner-up").waitFor();
+  await open("sweeps/best?filter=params.x != 2");
+  await page.getByText("2 of 3 trials selected").waitFor();
+  await eventually(() => page.locator(".runner-up").count(), 0);
+  await open("sweeps/best?filter=params.x >");
+  await page.getByRole("alert").first().waitFor();
+  await eventually(card, resultOf(SWEEPS[0], 3, "val"));
+});
+
 test("running trials come first, with their latest values marked", async () => {
   const sweep = { name: "live", read: "best", step: 1, seeds: [1] };
   startAgent();
@@ -198,6 +225,10 @@ test("the output of a repeated trial follows its running seed", async () => {
   await page.getByText(`val=${curveOf(1, 2)[1].val} `).waitFor();
   await page.getByRole("combobox", { name: "Run" }).selectOption({ index: 0 });
   await page.getByText(`val=${curveOf(1, 1)[1].val} `).waitFor();
+  const listed = await page.evaluate(async () =>
+    (await (await fetch("api/winnow/v1/chart-runs?of=later")).json()).runs);
+  const waiting = listed.find(({ configuration }) => configuration.name === "later/0");
+  assert.equal(waiting.configuration.value, undefined, "the first seed alone is no result");
   winnow("stop", "later");
 });
 
@@ -225,9 +256,11 @@ test("folds are averaged in the analysis, and found by their parent's parameter"
   const place = `experiments/${experiment}?${columns("metrics.val_acc")}`;
   await open(`${place}&group=params.x`);
   await eventually(numbersOf(runs(), "val_acc"), XS.map((x) => [mean(folds(x))]));
+  assert.deepEqual(await savedCsv(csvButton(), "params.x", "runs", "metrics.val_acc.mean"),
+    XS.map((x) => [x, SEEDS.length, mean(folds(x))]));
   await open(`${place}&filter=params.x = 2 and metrics.val_acc > ${folds(2)[0]}`);
   assert.deepEqual(ascending(await savedCsv(csvButton(), "metrics.val_acc")),
-    folds(2).slice(1).map((one) => [one]));
+    ascending([mean(folds(2)), ...folds(2).slice(1)].map((one) => [one])));
 });
 
 test("logged seeds are averaged, and runs with other names or commits are not", async () => {

@@ -70,6 +70,9 @@ test("a version shows the last metrics of its logged model, or else its run's", 
     { experiment_id: "0", name: "net", source_run_id: run_id });
   await track("POST", "runs/log-batch", { run_id, metrics: [[0.75, 10], [0.5, 2]].map(([value, step]) =>
     ({ key: "auc", value, step, timestamp: 1, model_id })) });
+  // As MLflow's `log_model` attaches it.
+  await track("POST", "runs/log-batch",
+    { run_id, metrics: [{ key: "loss", value: 3, step: 0, timestamp: 1, model_id }] });
   await track("POST", "registered-models/create", { name: "net" });
   for (const source of [`runs:/${run_id}/model`, `models:/${model_id}`]) {
     await track("POST", "model-versions/create", { name: "net", source, run_id });

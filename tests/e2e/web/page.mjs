@@ -504,7 +504,7 @@ test("a table's formulas stay text in spreadsheets", async () => {
   writeFileSync(join(directory, "formulas.yaml"), `sweep: 1
 name: formulas
 command: [echo, "acc=1"]
-objective: {metric: acc, goal: max}
+objective: {metric: acc, goal: max}  # reads WINNOW_PARAMS
 space: {x: ["=1+1", "+x", "@x", "-x", "-1e3"]}
 search: {sampler: grid}
 `);

@@ -51,7 +51,7 @@ test("a sweep leads to its table, and a cell to its runs", async () => {
   await cell(2322).click();
   const expected = JSON.parse(winnow("trials", "grid", "-o", "json"))
     .filter(({ params: { method, data, lr } }) => method === 2 && data === 3 && lr === 2);
-  assert.deepEqual(page.url().split("compare?runs=")[1].split(",").sort(),
+  assert.deepEqual(/compare\?runs=([^&]*)&all=1(&|$)/.exec(page.url())[1].split(",").sort(),
     expected.map(({ run_id }) => run_id).sort());
 });
 

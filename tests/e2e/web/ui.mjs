@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, test } from "node:test";
-import { background, directory, open, page, start, startBrowser, winnow } from "./harness.mjs";
+import { background, directory, eventually, open, page, start, startBrowser, track, winnow } from "./harness.mjs";
 
 const serve = async (...words) => (await start(/http:\S+/, "ui", "--http", "127.0.0.1:0", ...words))[0];
 const release = (x) => writeFileSync(join(directory, `go-${x}`), "");
@@ -64,8 +64,9 @@ test("an action that would start trials gives its command", async () => {
   };
   const { run_id: run } = JSON.parse(winnow("show", "first/0", "-o", "json"));
   await page.getByText("Add tag").waitFor();
-  await page.waitForResponse(async (response) => response.url().endsWith("whoami") &&
-    (await response.json()).idle_home !== undefined); // the last coordinator has exited
+  await eventually(async () => "idle_home" in await track("GET", "access/whoami"), true);
+  await page.reload(); // the last coordinator has exited
+  await page.getByText("Add tag").waitFor();
   assert.deepEqual(await offered("Reproduce"),
     ["reproduce", run, "--home", realpathSync(join(directory, "home"))]);
   assert.ok(await page.getByRole("button", { name: "Add tag" }).isEnabled());

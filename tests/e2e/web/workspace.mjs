@@ -21,7 +21,9 @@ const REMEMBERED = { remembered: true };
 
 const range = (length, of = (i) => i) => Array.from({ length }, (_, i) => of(i));
 const button = (name) => page.getByRole("button", { name, exact: true });
-const fields = () => Object.fromEntries(new URLSearchParams(page.url().split("?")[1]));
+/** Whether the URL has colours depends on the runs' random ids. */
+const fields = () => Object.fromEntries([...new URLSearchParams(page.url().split("?")[1])]
+  .filter(([name]) => name !== "colors"));
 const shown = () => page.locator(".run-list li:has(:checked) > button").allTextContents();
 const differences = () => page.locator(".difference").evaluateAll((all) => all.map((one) =>
   `${one.parentElement.textContent} ${one.classList[1] ?? ""}`.trim()));
@@ -115,6 +117,9 @@ test("hidden runs stay hidden while new ones appear, and all keep their colours"
   const all = await colors();
   assert.deepEqual(all, { ...former, new: all.new });
   assert.equal(new Set(Object.values(all)).size, 5);
+  await page.evaluate(() => localStorage.removeItem("winnow-colors /")); // as in another browser
+  await page.reload();
+  await eventually(colors, all);
   await open(charts, REMEMBERED);
   await page.reload();
   await eventually(colors, all);

@@ -14,7 +14,7 @@ def write_sweep(lab, inputs, script="echo value=$(cat {raw})", more=""):
 name: data
 inputs: {inputs}
 command: [sh, -c, {json.dumps(script)}]
-objective: {{metric: value, goal: max}}
+objective: {{metric: value, goal: max}}  # reads WINNOW_PARAMS
 space: {{x: {{int: [1, 9]}}}}
 search: {{sampler: grid}}
 budget: {{trials: 1}}

@@ -144,7 +144,8 @@ def other_data(lab):
 
     lab.write("p/s.yaml", (sweep % ("c", "a.txt")).replace("[1]", "[1, 2, 3]"))
     for trials in (1, 2):
-        lab.winnow("run", "p/s.yaml", "--http", "none", "--set", f"budget.trials={trials}")
+        lab.winnow("run", "p/s.yaml", "--http", "none", "--set", f"budget.trials={trials}",
+                   *["--continue"] * (trials - 1))
         equal(subject_of(lab, f"c/{trials - 1}")["code"].get("changed", False), trials == 2)
         lab.write("p/lib.sh", "changed")
 

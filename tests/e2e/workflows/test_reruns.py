@@ -72,7 +72,7 @@ class World:
         def lines(keys, indent):
             return [f"{indent}{key}: {json.dumps(value)}  # {rng.random()}\n"
                     for key, value in rng.sample(list(keys.items()), len(keys))]
-        top = {"sweep": 1, "name": "flow", "objective": {"metric": "score"},
+        top = {"sweep": 1, "name": "flow", "objective": {"metric": "score", "goal": "min"},
                "inputs": {"raw": "data/raw.txt", "tree": "data/tree"}, **self.shared}
         steps = [f"  {name}:\n" + "".join(lines(self.definition(name), "    "))
                  for name in rng.sample(list(self.steps), len(self.steps))]

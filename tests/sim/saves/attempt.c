@@ -27,9 +27,9 @@ static void attempt_fini(struct attempt *attempt)
 
 static void perform_actions(struct attempt *attempt)
 {
-    static const char *const names[] = { "mark",  "snapshot", "finish", "sync",
-                                         "drop",  "reset",    "remove", "restore",
-                                         "close", "release" };
+    static const char *const names[] = { "mark",    "snapshot", "finish", "sync",
+                                         "drop",    "keep",     "reset",  "remove",
+                                         "restore", "close",    "release" };
     struct world *world = attempt->world;
     struct saves_action action;
     while (!attempt->is_dead && saves_next_action(&attempt->engine, &action)) {
@@ -57,8 +57,8 @@ static void perform_actions(struct attempt *attempt)
 static void pass_event(struct attempt *attempt, struct saves_event event)
 {
     const struct disk *disk = &attempt->world->disk;
-    AUTO_VEC VEC(struct trial_manifest) manifests = { 0 };
-    AUTO_VEC snapshot_list snapshots = { 0 };
+    AUTO_VEC VEC(struct trial_manifest) manifests = {};
+    AUTO_VEC snapshot_list snapshots = {};
     struct trial_manifest live = disk_list(disk, 0, attempt->hidden);
     vec_push(&manifests, live);
     if (event.kind != SAVES_OPENED || disk->has_marker
@@ -76,11 +76,15 @@ static void pass_event(struct attempt *attempt, struct saves_event event)
     }
     event.snapshots = snapshots;
     event.progress = attempt->progress;
+    event.progress.now_ms = attempt->world->now_ms;
+    event.kept = disk->kept;
+    event.earlier = disk->reports;
     event.marks = disk->marks;
     event.is_abandoned = disk->has_marker;
     event.free_bytes = disk_free_bytes(disk);
     saves_step(&attempt->engine, &event);
     perform_actions(attempt);
+    model_check_kept(attempt->world);
     for (size_t i = 0; i < manifests.len; i++) {
         trial_manifest_fini(&manifests.ptr[i]);
     }
@@ -116,6 +120,7 @@ static bool start(struct attempt *attempt)
         return false;
     }
     attempt->hidden[0] = '\0';
+    oracle_started(world, &attempt->engine);
     if (world->disk.place != PLACE_CHECKPOINT) {
         disk_restore(&world->disk, attempt->engine.start.snapshot,
                      attempt->engine.start.is_fallback);
@@ -164,11 +169,17 @@ static bool report(struct attempt *attempt, int epoch)
         return false;
     }
     int64_t ms = world->now_ms - attempt->reported_ms;
-    reports->step_ms = reports->count++ <= 1 ? ms : max_i64(reports->step_ms, ms);
+    reports->step_ms = reports->count++ <= 1 ? ms : MAX_OF(reports->step_ms, ms);
     attempt->reported_ms = world->now_ms;
     /* The coordinator sees a missing step as a gap, and warns. */
     world->oracle.may_lack_reports |= attempt->progress.skips_steps;
     world->last_report = epoch;
+    struct timed_report timed = model_report(world, epoch);
+    attempt->progress.best.lead = saves_lead(&attempt->engine);
+    if (best_reports_add(&attempt->progress.best, timed)) {
+        world->disk.reports = attempt->progress.best;
+    }
+    attempt->progress.best_loss = fmin(attempt->progress.best_loss, timed.loss);
     return true;
 }
 
@@ -193,7 +204,7 @@ static enum saves_end run_script(struct attempt *attempt, script steps)
     struct world *world = attempt->world;
     size_t fault_at = attempt->fault == FAULT_NONE
                           ? SIZE_MAX
-                          : rng_below(&world->rng, min_u64(steps.len, 40));
+                          : rng_below(&world->rng, MIN_OF(steps.len, 40));
     for (size_t i = 0; i < steps.len; i++) {
         const struct step *step = &steps.ptr[i];
         bool may_end =
@@ -241,7 +252,6 @@ static enum saves_end run_program(struct attempt *attempt)
 enum saves_restart attempt_run(struct world *world, enum fault fault, bool *is_done_out)
 {
     const struct saves_config config = {
-        .checks_steps = true,
         .has_objective = true,
         .keeps_best = true,
         /* That of an evaluation has no step. */
@@ -275,6 +285,16 @@ enum saves_restart attempt_run(struct world *world, enum fault fault, bool *is_d
         return SAVES_RESTART_NONE;
     }
     oracle_settled(world, &attempt.engine);
+    if (end == SAVES_SUCCEEDED && attempt.engine.restart == SAVES_RESTART_NONE
+        && world->habits.style != STYLE_RECORDS) {
+        model_check_choice(world, &attempt.engine);
+    }
+    if (fault != FAULT_BROKEN && fault != FAULT_ERROR
+        && (attempt.engine.notices & 1u << SAVES_NOTICE_CANNOT_RESUME) != 0) {
+        oracle_cannot_resume(world);
+        disk_clear(&world->disk);
+        world->last_report = 0;
+    }
     *is_done_out =
         end == SAVES_SUCCEEDED && attempt.engine.restart == SAVES_RESTART_NONE;
     return attempt.engine.restart;

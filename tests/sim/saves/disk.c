@@ -2,6 +2,7 @@
 /* disk.c – a file system in memory, and the engine's actions on it. */
 #include "tests/sim/saves/world.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -66,11 +67,12 @@ static uint64_t new_bytes(const tree *files, struct map_u64 *seen)
 
 uint64_t disk_free_bytes(const struct disk *disk)
 {
-    struct map_u64 seen = { 0 };
+    struct map_u64 seen = {};
     uint64_t used = new_bytes(&disk->live, &seen);
     for (size_t i = 0; i < disk->snapshots.len; i++) {
         used += new_bytes(&disk->snapshots.ptr[i].files, &seen);
     }
+    used += new_bytes(&disk->model, &seen);
     map_u64_fini(&seen);
     return used < disk->capacity ? disk->capacity - used : 0;
 }
@@ -161,7 +163,8 @@ void disk_restore(struct disk *disk, uint64_t number, bool omits_cut)
     }
 }
 
-static enum err_code take_snapshot(struct disk *disk, const struct saves_action *action)
+static enum err_code check_copy(const struct disk *disk,
+                                const struct saves_action *action)
 {
     for (size_t i = 0; i < action->files.len; i++) {
         if (action->files.ptr[i]->size >= STAGED_BYTES_MIN && !disk->has_links
@@ -169,10 +172,30 @@ static enum err_code take_snapshot(struct disk *disk, const struct saves_action 
             return ERR_DENIED;
         }
         const struct file *file = tree_find(&disk->live, action->files.ptr[i]->name);
-        if (action->is_running && file != NULL && file->inode == disk->writing
-            && !file->is_open) {
+        if ((action->is_running || action->kind == SAVES_KEEP) && file != NULL
+            && file->inode == disk->writing && !file->is_open) {
             return ERR_AGAIN;
         }
+    }
+    return ERR_OK;
+}
+
+static enum err_code keep_model(struct disk *disk, const struct saves_action *action)
+{
+    enum err_code code = check_copy(disk, action);
+    if (code == ERR_OK) {
+        vec_reset(&disk->model);
+        copy_files(disk, action->files, &disk->model);
+        disk->kept = action->model;
+    }
+    return code;
+}
+
+static enum err_code take_snapshot(struct disk *disk, const struct saves_action *action)
+{
+    enum err_code code = check_copy(disk, action);
+    if (code != ERR_OK) {
+        return code;
     }
     ASSERT(disk_snapshot(disk, action->number) == NULL);
     struct stored_snapshot snapshot = { action->number,
@@ -222,6 +245,8 @@ enum err_code disk_perform(struct disk *disk, const struct saves_action *action)
     case SAVES_DROP:
         drop_snapshot(disk, snapshot);
         break;
+    case SAVES_KEEP:
+        return keep_model(disk, action);
     case SAVES_RESET:
         if (disk->place == PLACE_CHECKPOINT) {
             disk_restore(disk, action->number, action->omits_cut);
@@ -250,11 +275,23 @@ void disk_cut_action(struct disk *disk, const struct saves_action *action)
     }
 }
 
+void disk_clear(struct disk *disk)
+{
+    disk_fini(disk);
+    *disk = (struct disk){ disk->has_links,
+                           disk->has_marks,
+                           disk->place,
+                           disk->capacity,
+                           .marks.best_loss = INFINITY,
+                           .last_inode = disk->last_inode };
+}
+
 void disk_fini(struct disk *disk)
 {
     for (size_t i = 0; i < disk->snapshots.len; i++) {
         vec_fini(&disk->snapshots.ptr[i].files);
     }
     vec_fini(&disk->snapshots);
+    vec_fini(&disk->model);
     vec_fini(&disk->live);
 }

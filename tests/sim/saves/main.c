@@ -101,6 +101,7 @@ static char *run_seed(uint64_t seed, bool is_verbose)
         world.disk.has_marks, (int)world.disk.place, world.disk.capacity != UINT64_MAX);
     run_trial(&world);
     disk_fini(&world.disk);
+    vec_fini(&world.curve);
     return world.violation;
 }
 

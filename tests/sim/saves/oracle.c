@@ -10,7 +10,7 @@
 #define SNAPSHOTS_MAX 6
 #define COPIED_MAX    ((uint64_t)1 << 30)
 
-static void expect(struct world *world, bool holds, const char *what)
+void oracle_expect(struct world *world, bool holds, const char *what)
 {
     if (!holds && world->violation == NULL) {
         world->violation = mem_strdup(what);
@@ -20,7 +20,7 @@ static void expect(struct world *world, bool holds, const char *what)
 
 static void lower_floor(struct oracle *oracle, int epoch)
 {
-    oracle->floor = (int)min_i64(oracle->floor, max_i64(epoch, 0));
+    oracle->floor = (int)MIN_OF(oracle->floor, MAX_OF(epoch, 0));
 }
 
 /* Whether the documented limits allow a snapshot of every save. */
@@ -44,15 +44,25 @@ void oracle_loaded(struct world *world, enum load load, int epoch)
         oracle->log_epoch = 0; /* an older snapshot has an older log */
         return;
     }
-    expect(world, epoch >= oracle->floor, "a complete checkpoint is lost");
-    expect(world, load != LOAD_MIXES || oracle->may_mix,
-           "it loaded parts of two saves");
-    expect(world, oracle->log_epoch == 0 || epoch_in_log(world) == oracle->log_epoch,
-           "the log did not follow the trial");
+    oracle_expect(world, epoch >= oracle->floor, "a complete checkpoint is lost");
+    oracle_expect(world, load != LOAD_MIXES || oracle->may_mix,
+                  "it loaded parts of two saves");
+    oracle_expect(world,
+                  oracle->log_epoch == 0 || epoch_in_log(world) == oracle->log_epoch,
+                  "the log did not follow the trial");
     oracle->completed = oracle->floor = oracle->loaded = epoch;
-    oracle->evaluated = (int)min_i64(oracle->evaluated, epoch);
+    oracle->evaluated = (int)MIN_OF(oracle->evaluated, epoch);
     oracle->has_failed_listing = false;
     oracle->is_saving = false;
+}
+
+/* The first save cannot be told from a cut one until it has a snapshot. */
+void oracle_started(struct world *world, const struct saves *engine)
+{
+    oracle_expect(world,
+                  engine->start.snapshot > 0 || !engine->start.is_fallback
+                      || world->oracle.floor <= 1,
+                  "failed starts discard the progress");
 }
 
 void oracle_step(struct world *world, const struct step *step)
@@ -75,8 +85,9 @@ void oracle_polled(struct world *world, const struct saves *engine, bool is_inco
 {
     bool has_notice = (engine->notices & 1u << SAVES_NOTICE_NO_SNAPSHOT) != 0;
     world->oracle.has_failed_listing |= is_incomplete;
-    expect(world, !has_notice || !has_snapshots(world), "a needless notice");
-    expect(world, world->disk.snapshots.len <= SNAPSHOTS_MAX, "snapshots pile up");
+    oracle_expect(world, !has_notice || !has_snapshots(world), "a needless notice");
+    oracle_expect(world, world->disk.snapshots.len <= SNAPSHOTS_MAX,
+                  "snapshots pile up");
     world->oracle.is_unprotected |= has_notice;
 }
 
@@ -99,8 +110,8 @@ void oracle_takes_over_partly(struct world *world)
 
 void oracle_save_failed(struct world *world)
 {
-    expect(world, world->disk.snapshots.len <= 1,
-           "a save failed beside older snapshots");
+    oracle_expect(world, world->disk.snapshots.len <= 1,
+                  "a save failed beside older snapshots");
     oracle_interrupted(world, FAULT_KILL);
     world->disk.capacity = UINT64_MAX; /* the user frees space */
 }
@@ -115,16 +126,16 @@ void oracle_interrupted(struct world *world, enum fault fault)
     /* The interrupted step is repeated, and a cut one takes the step before with it. */
     /* Without marks, an update of a buffer looks like such an early save. */
     if (habits->saves_first || (habits->buffer != NULL && !world->disk.has_marks)) {
-        lower_floor(oracle, (int)min_i64(oracle->completed - 1, oracle->evaluated));
+        lower_floor(oracle, (int)MIN_OF(oracle->completed - 1, oracle->evaluated));
         oracle->log_epoch = 0;
         oracle->may_mix |= !world->disk.has_marks && habits->buffer != NULL;
         oracle->may_lack_reports |= !has_snapshots(world) || !world->disk.has_marks
                                     || world->disk.capacity != UINT64_MAX;
     }
-    expect(world,
-           has_snapshots(world) || oracle->is_unprotected
-               || oracle->completed < oracle->loaded + 2,
-           "no notice said that there are no snapshots");
+    oracle_expect(world,
+                  has_snapshots(world) || oracle->is_unprotected
+                      || oracle->completed < oracle->loaded + 2,
+                  "no notice said that there are no snapshots");
     oracle->has_failed_listing |= fault == FAULT_LISTING;
     oracle->has_unfinished_step |=
         fault == FAULT_LISTING || world->now_ms - oracle->reported_ms < STEP_END_MS;
@@ -160,9 +171,17 @@ void oracle_rewind_cut(struct world *world)
  * unfinished if the attempt ended before it was over. */
 void oracle_went_back(struct world *world)
 {
-    lower_floor(&world->oracle, (int)min_i64(world->oracle.evaluated, EPOCHS - 1)
+    lower_floor(&world->oracle, (int)MIN_OF(world->oracle.evaluated, EPOCHS - 1)
                                     - world->oracle.has_unfinished_step);
     world->oracle.log_epoch = 0;
+}
+
+void oracle_cannot_resume(struct world *world)
+{
+    oracle_expect(world, world->oracle.floor == 0,
+                  "a trial fails with a complete checkpoint");
+    oracle_expect(world, !world->disk.has_marks || world->oracle.may_mix,
+                  "a trial fails because of a cut save");
 }
 
 void oracle_settled(struct world *world, const struct saves *engine)
@@ -177,26 +196,28 @@ void oracle_settled(struct world *world, const struct saves *engine)
     for (size_t i = 0; world->disk.has_marks && i < live->len; i++) {
         const struct file *file = &live->ptr[i];
         bool is_model = str_ends(str_from(file->name), STR_LIT(".pt"));
-        expect(world, file->is_whole || file->is_open || !is_model,
-               "a cut checkpoint would be stored without its mark");
-        expect(world,
-               file->is_whole || !is_model || !is_restored
-                   || engine->phase != SAVES_SETTLED || engine->start.is_fallback,
-               "the discarded save would be stored");
+        oracle_expect(world, file->is_whole || file->is_open || !is_model,
+                      "a cut checkpoint would be stored without its mark");
+        oracle_expect(world,
+                      file->is_whole || !is_model || !is_restored
+                          || engine->phase != SAVES_SETTLED
+                          || engine->start.is_fallback,
+                      "the discarded save would be stored");
     }
 }
 
 void oracle_finished(struct world *world, bool is_done)
 {
     const struct file *best = tree_find(&world->disk.live, BEST);
-    expect(world, is_done, "the trial does not finish");
-    expect(world,
-           !world->habits.saves_best || world->oracle.may_lack_reports
-               || (best != NULL && best->is_whole && best->epoch == EPOCHS),
-           "the best model is lost");
+    oracle_expect(world, is_done, "the trial does not finish");
+    oracle_expect(world,
+                  !world->habits.saves_best || world->oracle.may_lack_reports
+                      || (best != NULL && best->is_whole && best->epoch == EPOCHS),
+                  "the best model is lost");
     for (int epoch = 1; world->habits.style != STYLE_RECORDS && epoch <= EPOCHS;
          epoch++) {
-        expect(world, world->oracle.reported[epoch] || world->oracle.may_lack_reports,
-               "a step was skipped without a warning");
+        oracle_expect(world,
+                      world->oracle.reported[epoch] || world->oracle.may_lack_reports,
+                      "a step was skipped without a warning");
     }
 }

@@ -75,7 +75,7 @@ static void add_save(const struct habits *habits, int epoch, script *steps)
 
 script program_script(const struct habits *habits, int epoch)
 {
-    script steps = { 0 };
+    script steps = {};
     if (habits->buffer != NULL) {
         vec_push(&steps, step_of(STEP_OPEN, habits->buffer, 0, 100));
     }

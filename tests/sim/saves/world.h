@@ -37,6 +37,9 @@ struct disk {
     uint64_t capacity;
     tree live;
     VEC(struct stored_snapshot) snapshots;
+    tree model;
+    struct kept_model kept;
+    struct best_reports reports;
     struct saves_marks marks;
     bool has_marker;
     uint64_t last_inode;
@@ -60,6 +63,8 @@ void disk_restore(struct disk *disk, uint64_t number, bool omits_cut);
 enum err_code disk_perform(struct disk *disk, const struct saves_action *action);
 /* The agent dies in the middle of it. */
 void disk_cut_action(struct disk *disk, const struct saves_action *action);
+/* As `winnow retry --clean` does. */
+void disk_clear(struct disk *disk);
 void disk_fini(struct disk *disk);
 
 /* ---- program.c ---- */
@@ -160,6 +165,7 @@ struct world {
     struct oracle oracle;
     int64_t now_ms;
     int last_report;
+    VEC(struct timed_report) curve;
     char *violation; /* the first one; NULL: none */
 };
 
@@ -169,6 +175,8 @@ void world_trace(const struct world *world, const char *format, ...) PRINTF_LIKE
 enum saves_restart
 attempt_run(struct world *world, enum fault fault, bool *is_done_out);
 
+void oracle_started(struct world *world, const struct saves *engine);
+void oracle_expect(struct world *world, bool holds, const char *what);
 void oracle_loaded(struct world *world, enum load load, int epoch);
 void oracle_step(struct world *world, const struct step *step);
 void oracle_polled(struct world *world, const struct saves *engine, bool is_incomplete);
@@ -180,8 +188,18 @@ void oracle_interrupted(struct world *world, enum fault fault);
 /* The agent has died while it was changing the trial's files. */
 void oracle_rewind_cut(struct world *world);
 void oracle_went_back(struct world *world);
+/* The trial has failed although nothing else is broken, so its user starts it anew. */
+void oracle_cannot_resume(struct world *world);
 /* The engine has handled an exit, and the live files would now be stored. */
 void oracle_settled(struct world *world, const struct saves *engine);
 void oracle_finished(struct world *world, bool is_done);
+
+/* ---- model.c ---- */
+
+/* Adds the epoch to the trial's curve. */
+struct timed_report model_report(struct world *world, int epoch);
+void model_check_kept(struct world *world);
+/* The program has run to its end. */
+void model_check_choice(struct world *world, const struct saves *engine);
 
 #endif

@@ -17,7 +17,7 @@ static void cluster_send(struct cluster *cluster, Winnow__Envelope *env)
 {
     uint8_t *data = NULL;
     size_t len = 0;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(codec_pack(env, &data, &len, &err), &err);
     assert_code(transport_send(cluster->server, cluster->peer, data, len), ERR_OK);
 }
@@ -133,7 +133,7 @@ static void on_log(struct cluster *cluster, const Winnow__Log *log)
 void cluster_project(struct cluster *cluster, const char *folder)
 {
     struct package_info info;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(
         package_pack(folder, NULL, tmpdir_path(&cluster->dir, "blobs"), &info, &err),
         &err);
@@ -177,14 +177,11 @@ static void on_blob_get(struct cluster *cluster, const Winnow__BlobGet *question
     cluster_send(cluster, &env);
 }
 
-static void
-on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id)
+static void on_recv(void *ctx, uint64_t, const uint8_t *data, size_t len, const char *)
 {
-    UNUSED(user_id);
-    UNUSED(peer);
     struct cluster *cluster = ctx;
     struct codec_message message;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(codec_decode(cluster->decoder, data, len, &message, &err), &err);
     if (message.type == MSG_HELLO) {
         on_hello(cluster, message.env->hello);
@@ -205,15 +202,10 @@ static void on_up(void *ctx, uint64_t peer)
     cluster->peer = peer;
 }
 
-static void on_down(void *ctx, uint64_t peer)
-{
-    UNUSED(ctx);
-    UNUSED(peer);
-}
+static void on_down(void *, uint64_t) {}
 
-static void on_notice(void *ctx, enum agent_notice notice, const char *text)
+static void on_notice(void *ctx, enum agent_notice notice, const char *)
 {
-    UNUSED(text);
     struct cluster *cluster = ctx;
     cluster->exited = cluster->exited || notice == AGENT_NOTICE_EXITED;
 }
@@ -231,7 +223,7 @@ void cluster_agent_start(struct cluster *cluster)
                                    .usage_ms = -1, /* more points under load */
                                    .notice = on_notice,
                                    .notice_ctx = cluster };
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(agent_create(&config, &cluster->agent, &err), &err);
     agent_start(cluster->agent,
                 transport_loop_connect(cluster->server, agent_transport_callbacks(),
@@ -243,10 +235,7 @@ void cluster_agent_start(struct cluster *cluster)
     assert_int_not_equal(cluster->hellos, hellos);
 }
 
-static void on_timeout(uv_timer_t *timer)
-{
-    UNUSED(timer);
-}
+static void on_timeout(uv_timer_t *) {}
 
 void cluster_init(struct cluster *cluster, uint32_t slots)
 {
@@ -404,9 +393,8 @@ bool cluster_started(struct cluster *cluster, uint32_t trial)
     return cluster->told[trial].started;
 }
 
-bool cluster_idle(struct cluster *cluster, uint32_t trial)
+bool cluster_idle(struct cluster *cluster, uint32_t)
 {
-    UNUSED(trial);
     struct agent_status status;
     agent_status(cluster->agent, &status);
     return status.held == 0;

@@ -234,9 +234,8 @@ static void test_many_at_once(void **state)
     cluster_until(cluster, cluster_idle, 0);
 }
 
-static bool exited(struct cluster *cluster, uint32_t trial)
+static bool exited(struct cluster *cluster, uint32_t)
 {
-    UNUSED(trial);
     return cluster->exited;
 }
 
@@ -254,9 +253,8 @@ static void test_orderly_shutdown(void **state)
     assert_true(cluster->bye);
 }
 
-static bool spooled(struct cluster *cluster, uint32_t trial)
+static bool spooled(struct cluster *cluster, uint32_t)
 {
-    UNUSED(trial);
     struct agent_status status;
     agent_status(cluster->agent, &status);
     return status.running == 0 && status.held > 0;
@@ -310,7 +308,7 @@ static void test_second_agent_takes_the_next_work_dir(void **state)
                                    .helper_path = WINNOW_TRIAL_PATH };
     struct agent *first = cluster->agent;
     struct agent *second = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(agent_create(&config, &second, &err), &err);
     assert_true(fsx_exists(tmpdir_path(&cluster->dir, "work-2/identity")));
     cluster->agent = second;
@@ -325,7 +323,7 @@ static void test_missing_helper_is_said(void **state)
                                    .work_dir = tmpdir_path(&cluster->dir, "other"),
                                    .helper_path = "/nonexistent/winnow-trial" };
     struct agent *second = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(agent_create(&config, &second, &err), ERR_NOTFOUND);
     uv_run(&cluster->loop, UV_RUN_NOWAIT);
 }

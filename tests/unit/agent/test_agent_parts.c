@@ -16,18 +16,17 @@
 
 static void open_identity(const char *dir, const char *key, struct identity *identity)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(identity_open(dir, key, "node.example", false, identity, &err), &err);
 }
 
-static void test_identity_is_kept_and_boots_are_counted(void **state)
+static void test_identity_is_kept_and_boots_are_counted(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct identity first;
     struct identity second;
-    struct err err = { 0 };
+    struct err err = {};
     open_identity(dir.path, NULL, &first);
     assert_int_equal(strncmp(first.agent_id, "node-", 5), 0);
     assert_int_equal(first.boot, 1);
@@ -41,12 +40,11 @@ static void test_identity_is_kept_and_boots_are_counted(void **state)
     identity_fini(&second);
 }
 
-static void test_agents_in_one_folder_have_places_of_their_own(void **state)
+static void test_agents_in_one_folder_have_places_of_their_own(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *wanted = mem_printf("%s/agent/", dir.path);
     AUTO_FREE char *first = NULL;
     AUTO_FREE char *second = NULL;
@@ -63,9 +61,8 @@ static void test_agents_in_one_folder_have_places_of_their_own(void **state)
     close(fds[2]);
 }
 
-static void test_key_serves_many_agents(void **state)
+static void test_key_serves_many_agents(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct identity one;
@@ -87,12 +84,11 @@ static void test_key_serves_many_agents(void **state)
     identity_fini(&one);
 }
 
-static void test_copied_work_dir_is_another_agent(void **state)
+static void test_copied_work_dir_is_another_agent(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct identity image;
     struct identity copy;
     AUTO_FREE char *from = mem_printf("%s/image", dir.path);
@@ -113,13 +109,12 @@ static void test_copied_work_dir_is_another_agent(void **state)
     identity_fini(&image);
 }
 
-static void test_bad_identities(void **state)
+static void test_bad_identities(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct identity identity;
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_write(&dir, "identity", "garbage");
     assert_code(identity_open(dir.path, NULL, "h", false, &identity, &err),
                 ERR_INVALID);
@@ -133,7 +128,7 @@ static bool read_back(const Winnow__Envelope *env,
 {
     uint8_t *data = NULL;
     size_t len = 0;
-    struct err err = { 0 };
+    struct err err = {};
     struct codec_message message;
     assert_ok(codec_pack(env, &data, &len, &err), &err);
     assert_ok(codec_decode(decoder, data, len, &message, &err), &err);
@@ -141,9 +136,8 @@ static bool read_back(const Winnow__Envelope *env,
     return wire_read(&message, in);
 }
 
-static void test_assignments_that_cannot_be_used(void **state)
+static void test_assignments_that_cannot_be_used(void **)
 {
-    UNUSED(state);
     struct codec_decoder *decoder = codec_decoder_create(MSG_FROM_COORDINATOR);
     Winnow__Envelope env;
     Winnow__Assign assign;
@@ -176,9 +170,8 @@ static void test_assignments_that_cannot_be_used(void **state)
     codec_decoder_destroy(decoder);
 }
 
-static void test_welcome_skips_malformed_verdicts(void **state)
+static void test_welcome_skips_malformed_verdicts(void **)
 {
-    UNUSED(state);
     struct codec_decoder *decoder = codec_decoder_create(MSG_FROM_COORDINATOR);
     Winnow__Envelope env;
     Winnow__Welcome welcome;
@@ -210,9 +203,8 @@ static void test_welcome_skips_malformed_verdicts(void **state)
     codec_decoder_destroy(decoder);
 }
 
-static void test_report_goes_over_the_wire_whole(void **state)
+static void test_report_goes_over_the_wire_whole(void **)
 {
-    UNUSED(state);
     const char *const names[] = { "a", "b" };
     uint32_t name[] = { 1, 0 };
     int64_t step[] = { -3, 7 };
@@ -233,7 +225,7 @@ static void test_report_goes_over_the_wire_whole(void **state)
                              .ended = { .end = END_FAILED, .exit_status = -1 } };
     uint8_t *data = NULL;
     size_t len = 0;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(wire_pack_report(&report, &data, &len, &err), &err);
     struct codec_decoder *decoder = codec_decoder_create(MSG_FROM_AGENT);
     struct codec_message message;
@@ -261,14 +253,13 @@ static void on_poller_closed(void *ctx)
 }
 
 /* A process that is just being started has copies of all descriptors. */
-static void test_removed_sources_are_not_heard_of(void **state)
+static void test_removed_sources_are_not_heard_of(void **)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uv_loop_t loop;
     struct poller *poller = NULL;
     bool closed = false;
     int ends[2];
-    UNUSED(state);
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(pipe(ends), 0);
     assert_ok(poller_create(&loop, &poller, &err), &err);

@@ -74,9 +74,8 @@ static char *describe(const artifact_plan *plan, const struct trial_file *file)
     return mem_strdup("none");
 }
 
-static void test_rows(void **state)
+static void test_rows(void **)
 {
-    UNUSED(state);
     char features[] = "features";
     struct output_spec output = { .path = features };
     const struct sweep_spec spec = { .outputs = &output, .outputs_len = 1 };

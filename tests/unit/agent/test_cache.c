@@ -17,7 +17,7 @@ static void open_as(const char *root,
                     enum cache_state state,
                     struct cache_entry *entry)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(cache_open(root, "things", name, entry, &err), &err);
     assert_int_equal(entry->state, state);
 }
@@ -25,7 +25,7 @@ static void open_as(const char *root,
 static void make(const char *root, const char *name, uint64_t bytes)
 {
     struct cache_entry entry;
-    struct err err = { 0 };
+    struct err err = {};
     open_as(root, name, CACHE_MINE, &entry);
     assert_ok(fsx_mkdirs(entry.dir, 0700, &err), &err);
     assert_ok(cache_keep(&entry, bytes, &err), &err);
@@ -33,14 +33,13 @@ static void make(const char *root, const char *name, uint64_t bytes)
     cache_close(&entry);
 }
 
-static void made_once_and_shared(void **state)
+static void made_once_and_shared(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct cache_entry maker;
     struct cache_entry other;
     struct cache_entry third;
-    struct err err = { 0 };
+    struct err err = {};
     char buf[10];
     tmpdir_init(&dir);
     open_as(dir.path, "a", CACHE_MINE, &maker);
@@ -58,13 +57,12 @@ static void made_once_and_shared(void **state)
     cache_close(&third);
 }
 
-static void an_unfinished_one_is_made_again(void **state)
+static void an_unfinished_one_is_made_again(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct cache_entry maker;
     struct cache_entry other;
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&dir);
     open_as(dir.path, "a", CACHE_MINE, &maker);
     assert_ok(fsx_mkdirs(maker.dir, 0700, &err), &err);
@@ -92,13 +90,12 @@ static void set_age(const char *root, const char *name, int64_t age_s)
     assert_int_equal(utimensat(AT_FDCWD, path, times, 0), 0);
 }
 
-static void the_oldest_go_first(void **state)
+static void the_oldest_go_first(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct cache_entry used;
     struct cache_entry half;
-    struct err err = { 0 };
+    struct err err = {};
     uv_loop_t loop;
     tmpdir_init(&dir);
     assert_int_equal(uv_loop_init(&loop), 0);

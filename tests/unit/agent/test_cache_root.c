@@ -19,7 +19,7 @@
 static struct cache_entry open_entry(struct tmpdir *dir, const char *name)
 {
     struct cache_entry entry;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(cache_open(tmpdir_path(dir, "cache"), "kind", name, &entry, &err), &err);
     return entry;
 }
@@ -29,7 +29,7 @@ static struct cache_entry
 make_entry(struct tmpdir *dir, const char *name, uint64_t bytes)
 {
     struct cache_entry entry = open_entry(dir, name);
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(entry.state, CACHE_MINE);
     assert_ok(fsx_mkdirs(entry.dir, 0700, &err), &err);
     assert_ok(cache_keep(&entry, bytes, &err), &err);
@@ -39,14 +39,13 @@ make_entry(struct tmpdir *dir, const char *name, uint64_t bytes)
 
 static void retry(struct cache_entry *entry, enum cache_state expected)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(cache_retry(entry, &err), &err);
     assert_int_equal(entry->state, expected);
 }
 
-static void test_one_makes_it_for_all(void **state)
+static void test_one_makes_it_for_all(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct cache_entry first = open_entry(&dir, "a");
@@ -56,7 +55,7 @@ static void test_one_makes_it_for_all(void **state)
     retry(&second, CACHE_BUSY);
     cache_close(&first); /* its maker died */
     retry(&second, CACHE_MINE);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_mkdirs(second.dir, 0700, &err), &err);
     assert_ok(cache_keep(&second, 5, &err), &err);
     struct cache_entry third = open_entry(&dir, "a");
@@ -66,9 +65,8 @@ static void test_one_makes_it_for_all(void **state)
 }
 
 /* Those that use it go on, and nobody else begins to. */
-static void test_a_spoilt_one_is_made_anew(void **state)
+static void test_a_spoilt_one_is_made_anew(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct cache_entry user = make_entry(&dir, "a", 5);
@@ -80,9 +78,8 @@ static void test_a_spoilt_one_is_made_anew(void **state)
     cache_close(&finder);
 }
 
-static void test_room_is_made_where_nobody_is(void **state)
+static void test_room_is_made_where_nobody_is(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     uv_loop_t loop;
     tmpdir_init(&dir);
@@ -108,12 +105,11 @@ static void test_room_is_made_where_nobody_is(void **state)
     uv_loop_close(&loop);
 }
 
-static void test_users_have_one_each(void **state)
+static void test_users_have_one_each(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *root = mem_strdup(tmpdir_path(&dir, "a/b/cache"));
     AUTO_FREE char *chosen = NULL;
     assert_ok(cache_root_choose(root, "/", &chosen, &err), &err);

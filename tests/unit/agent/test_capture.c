@@ -92,9 +92,8 @@ static void assert_said(const struct scene *scene, const char *words)
     }
 }
 
-static void test_takes_files_with_their_hash(void **state)
+static void test_takes_files_with_their_hash(void **)
 {
-    UNUSED(state);
     struct scene scene;
     struct blob_hash hash;
     scene_init(&scene);
@@ -113,9 +112,8 @@ static void test_takes_files_with_their_hash(void **state)
     scene_fini(&scene);
 }
 
-static void test_follows_links_that_stay_inside_only(void **state)
+static void test_follows_links_that_stay_inside_only(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene);
     tmpdir_write(&scene.dir, "secret", "s");
@@ -138,9 +136,8 @@ static void test_follows_links_that_stay_inside_only(void **state)
     scene_fini(&scene);
 }
 
-static void test_leaves_out_what_is_no_file(void **state)
+static void test_leaves_out_what_is_no_file(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene);
     assert_int_equal(mkfifo(tmpdir_path(&scene.dir, "left/pipe"), 0600), 0);
@@ -156,9 +153,8 @@ static void test_leaves_out_what_is_no_file(void **state)
     scene_fini(&scene);
 }
 
-static void test_a_file_with_a_second_name_is_copied(void **state)
+static void test_a_file_with_a_second_name_is_copied(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene);
     const char *path = tmpdir_write(&scene.dir, "left/a", "hello");
@@ -168,14 +164,13 @@ static void test_a_file_with_a_second_name_is_copied(void **state)
     struct blob_hash found;
     uint64_t size = 0;
     struct captured a = get(&scene, "a");
-    assert_ok(blob_of_file(a.kept, &found, &size, NULL), &(struct err){ 0 });
+    assert_ok(blob_of_file(a.kept, &found, &size, NULL), &(struct err){});
     assert_string_equal(found.hex, a.hash.hex);
     scene_fini(&scene);
 }
 
-static void test_no_more_than_there_is_room_for(void **state)
+static void test_no_more_than_there_is_room_for(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene);
     int fd = open(tmpdir_path(&scene.dir, "left/big"), O_RDWR | O_CREAT, 0600);
@@ -187,10 +182,9 @@ static void test_no_more_than_there_is_room_for(void **state)
     scene_fini(&scene);
 }
 
-static void test_takes_the_agents_own_file_as_it_is(void **state)
+static void test_takes_the_agents_own_file_as_it_is(void **)
 {
     struct scene scene;
-    UNUSED(state);
     scene_init(&scene);
     const char *body = tmpdir_write(&scene.dir, "body", "sent");
     AUTO_FREE char *path = mem_strdup(body);
@@ -202,9 +196,8 @@ static void test_takes_the_agents_own_file_as_it_is(void **state)
     scene_fini(&scene);
 }
 
-static void test_counts_what_it_does_not_list(void **state)
+static void test_counts_what_it_does_not_list(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene);
     for (int i = 0; i < 30; i++) {
@@ -216,9 +209,8 @@ static void test_counts_what_it_does_not_list(void **state)
     scene_fini(&scene);
 }
 
-static void test_matches_what_changed_since(void **state)
+static void test_matches_what_changed_since(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene);
     tmpdir_write(&scene.dir, "left/a.pt", "1");
@@ -236,9 +228,8 @@ static void test_matches_what_changed_since(void **state)
     scene_fini(&scene);
 }
 
-static void test_checkpoint_stays_and_its_losses_are_counted(void **state)
+static void test_checkpoint_stays_and_its_losses_are_counted(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene);
     tmpdir_write(&scene.dir, "left/state", "1");
@@ -253,9 +244,8 @@ static void test_checkpoint_stays_and_its_losses_are_counted(void **state)
     scene_fini(&scene);
 }
 
-static void test_ends_soon_when_cancelled(void **state)
+static void test_ends_soon_when_cancelled(void **)
 {
-    UNUSED(state);
     struct scene scene;
     atomic_bool cancelled = true;
     scene_init(&scene);

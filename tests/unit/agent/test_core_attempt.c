@@ -4,9 +4,8 @@
 
 #include <string.h>
 
-static void test_slots_cap_what_runs(void **state)
+static void test_slots_cap_what_runs(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -23,9 +22,8 @@ static void test_slots_cap_what_runs(void **state)
     rig_fini(&rig);
 }
 
-static void test_repeated_assignment_starts_nothing(void **state)
+static void test_repeated_assignment_starts_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 4);
     rig_ready(&rig);
@@ -39,9 +37,8 @@ static void test_repeated_assignment_starts_nothing(void **state)
     rig_fini(&rig);
 }
 
-static void test_prefetched_starts_only_in_place_of_its_own_sweep(void **state)
+static void test_prefetched_starts_only_in_place_of_its_own_sweep(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 3);
     rig_ready(&rig);
@@ -58,9 +55,8 @@ static void test_prefetched_starts_only_in_place_of_its_own_sweep(void **state)
     rig_fini(&rig);
 }
 
-static void test_prefetched_that_crosses_the_end_takes_the_open_place(void **state)
+static void test_prefetched_that_crosses_the_end_takes_the_open_place(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -74,9 +70,8 @@ static void test_prefetched_that_crosses_the_end_takes_the_open_place(void **sta
 
 /* The end went out over an earlier connection and its acknowledgement was lost with it:
  * the coordinator has given the place away already. */
-static void test_verdict_on_an_ended_attempt_closes_its_place(void **state)
+static void test_verdict_on_an_ended_attempt_closes_its_place(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -93,9 +88,8 @@ static void test_verdict_on_an_ended_attempt_closes_its_place(void **state)
 }
 
 /* A superseded attempt that is still being stopped has no place to hand over. */
-static void test_superseded_hands_over_nothing(void **state)
+static void test_superseded_hands_over_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 3);
     rig_ready(&rig);
@@ -113,9 +107,8 @@ static void test_superseded_hands_over_nothing(void **state)
 
 /* The coordinator gives the devices of an attempt it has given up to the next one,
  * while the old program may still be at work on them. */
-static void test_devices_in_use_are_waited_for(void **state)
+static void test_devices_in_use_are_waited_for(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 3);
     rig_ready(&rig);
@@ -131,10 +124,9 @@ static void test_devices_in_use_are_waited_for(void **state)
 }
 
 /* An assignment itself says that older attempts of its trial were given up. */
-static void test_newer_attempt_supersedes_the_older_one(void **state)
+static void test_newer_attempt_supersedes_the_older_one(void **)
 {
-    UNUSED(state);
-    static const double x[2] = { 0 };
+    static const double x[2] = {};
     struct rig rig;
     rig_init(&rig, 3);
     rig_ready(&rig);
@@ -154,9 +146,8 @@ static void test_newer_attempt_supersedes_the_older_one(void **state)
     rig_fini(&rig);
 }
 
-static void test_acknowledged_end_closes_the_place(void **state)
+static void test_acknowledged_end_closes_the_place(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -168,9 +159,8 @@ static void test_acknowledged_end_closes_the_place(void **state)
     rig_fini(&rig);
 }
 
-static void test_prefetched_starts_when_nothing_runs(void **state)
+static void test_prefetched_starts_when_nothing_runs(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -179,9 +169,8 @@ static void test_prefetched_starts_when_nothing_runs(void **state)
     rig_fini(&rig);
 }
 
-static void test_recall_only_of_unstarted(void **state)
+static void test_recall_only_of_unstarted(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -200,9 +189,8 @@ static void test_recall_only_of_unstarted(void **state)
     rig_fini(&rig);
 }
 
-static void test_stop_of_an_unknown_attempt_is_ignored(void **state)
+static void test_stop_of_an_unknown_attempt_is_ignored(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -211,9 +199,8 @@ static void test_stop_of_an_unknown_attempt_is_ignored(void **state)
     rig_fini(&rig);
 }
 
-static void test_stop_is_one_term_and_a_late_kill(void **state)
+static void test_stop_is_one_term_and_a_late_kill(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -234,9 +221,8 @@ static void test_stop_is_one_term_and_a_late_kill(void **state)
     rig_fini(&rig);
 }
 
-static void test_program_that_ended_before_the_term_keeps_its_own_end(void **state)
+static void test_program_that_ended_before_the_term_keeps_its_own_end(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -248,9 +234,8 @@ static void test_program_that_ended_before_the_term_keeps_its_own_end(void **sta
     rig_fini(&rig);
 }
 
-static void test_time_limit_ends_timeout(void **state)
+static void test_time_limit_ends_timeout(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -330,9 +315,8 @@ static const struct exit_case exit_cases[] = {
       "exit status 2" },
 };
 
-static void test_how_exits_are_named(void **state)
+static void test_how_exits_are_named(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(exit_cases); i++) {
         struct rig rig;
         rig_init(&rig, 1);
@@ -370,9 +354,8 @@ static const struct agent_ev_exited job_ends[] = {
     { .unknown = true },
 };
 
-static void test_end_with_its_job_is_preempted(void **state)
+static void test_end_with_its_job_is_preempted(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(job_ends); i++) {
         struct rig rig;
         rig_init(&rig, 1);
@@ -402,9 +385,8 @@ static void test_end_with_its_job_is_preempted(void **state)
     }
 }
 
-static void test_killed_program_failed_when_its_agent_goes_on(void **state)
+static void test_killed_program_failed_when_its_agent_goes_on(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -418,9 +400,8 @@ static void test_killed_program_failed_when_its_agent_goes_on(void **state)
     rig_fini(&rig);
 }
 
-static void test_what_cannot_start_fails_with_its_cause(void **state)
+static void test_what_cannot_start_fails_with_its_cause(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -437,9 +418,8 @@ static void test_what_cannot_start_fails_with_its_cause(void **state)
     rig_fini(&rig);
 }
 
-static void test_unreadable_sweep_fails_its_attempts_not_others(void **state)
+static void test_unreadable_sweep_fails_its_attempts_not_others(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -458,10 +438,9 @@ static void test_unreadable_sweep_fails_its_attempts_not_others(void **state)
 }
 
 /* An edited sweep still has attempts of the file before. */
-static void test_each_revision_has_its_own_limits(void **state)
+static void test_each_revision_has_its_own_limits(void **)
 {
-    UNUSED(state);
-    static const double x[2] = { 0 };
+    static const double x[2] = {};
     struct rig rig;
     rig_init(&rig, 3);
     rig_ready(&rig);
@@ -485,9 +464,8 @@ static void test_each_revision_has_its_own_limits(void **state)
     rig_fini(&rig);
 }
 
-static void test_key_out_of_range_is_refused(void **state)
+static void test_key_out_of_range_is_refused(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);

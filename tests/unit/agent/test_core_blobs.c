@@ -62,9 +62,8 @@ static uint64_t offered(struct rig *rig, uint64_t size)
     return serial;
 }
 
-static void test_named_then_offered_then_sent(void **state)
+static void test_named_then_offered_then_sent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     offered(&rig, 300 * 1024);
     const struct report *report = rig_report(&rig);
@@ -89,9 +88,8 @@ static void test_named_then_offered_then_sent(void **state)
     rig_fini(&rig);
 }
 
-static void test_staged_files_wait_for_the_result(void **state)
+static void test_staged_files_wait_for_the_result(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -113,9 +111,8 @@ static void test_staged_files_wait_for_the_result(void **state)
 }
 
 /* What a client logs to another run comes there by a request. */
-static void test_files_of_other_runs(void **state)
+static void test_files_of_other_runs(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -141,9 +138,8 @@ static void test_files_of_other_runs(void **state)
     rig_fini(&rig);
 }
 
-static void test_little_is_out_at_once(void **state)
+static void test_little_is_out_at_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     offered(&rig, 100 * MIB);
     have(&rig, (struct msg_blob_have){ .hash = hash('1') });
@@ -156,9 +152,8 @@ static void test_little_is_out_at_once(void **state)
 }
 
 /* While a report waits for its window, no file is offered. */
-static void test_reports_go_first(void **state)
+static void test_reports_go_first(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -176,9 +171,8 @@ static void test_reports_go_first(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_new_session_offers_again(void **state)
+static void test_a_new_session_offers_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     offered(&rig, 10 * MIB);
     have(&rig, (struct msg_blob_have){ .hash = hash('1') });
@@ -197,9 +191,8 @@ static void test_a_new_session_offers_again(void **state)
     rig_fini(&rig);
 }
 
-static void test_silence_offers_again(void **state)
+static void test_silence_offers_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     uint64_t serial = offered(&rig, MIB);
     rig_ack(&rig, 1, 0, 2);
@@ -209,9 +202,8 @@ static void test_silence_offers_again(void **state)
     rig_fini(&rig);
 }
 
-static void test_no_room_holds_it(void **state)
+static void test_no_room_holds_it(void **)
 {
-    UNUSED(state);
     struct rig rig;
     offered(&rig, MIB);
     rig_ack(&rig, 1, 0, 2);
@@ -225,9 +217,8 @@ static void test_no_room_holds_it(void **state)
 }
 
 /* What was said of it may be older than the second run's name for the same bytes. */
-static void test_the_same_bytes_again_are_asked_for_again(void **state)
+static void test_the_same_bytes_again_are_asked_for_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     offered(&rig, MIB);
     uint64_t other = running(&rig, 1);
@@ -241,9 +232,8 @@ static void test_the_same_bytes_again_are_asked_for_again(void **state)
     rig_fini(&rig);
 }
 
-static void test_damaged_bytes_are_given_up(void **state)
+static void test_damaged_bytes_are_given_up(void **)
 {
-    UNUSED(state);
     struct rig rig;
     struct msg_blob_have damaged = { .hash = hash('1'),
                                      .resend = true,
@@ -259,9 +249,8 @@ static void test_damaged_bytes_are_given_up(void **state)
     rig_fini(&rig);
 }
 
-static void test_files_of_a_forgotten_attempt_are_dropped(void **state)
+static void test_files_of_a_forgotten_attempt_are_dropped(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -271,9 +260,8 @@ static void test_files_of_a_forgotten_attempt_are_dropped(void **state)
 }
 
 /* A shutdown waits for files as long as they get on. */
-static void test_shutdown_waits_while_files_get_on(void **state)
+static void test_shutdown_waits_while_files_get_on(void **)
 {
-    UNUSED(state);
     struct rig rig;
     uint64_t serial = offered(&rig, 10 * MIB);
     have(&rig, (struct msg_blob_have){ .hash = hash('1') });
@@ -290,9 +278,8 @@ static void test_shutdown_waits_while_files_get_on(void **state)
     rig_fini(&rig);
 }
 
-static void test_refused_files_are_offered_again_at_shutdown(void **state)
+static void test_refused_files_are_offered_again_at_shutdown(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const struct msg_blob_have refusal = { .hash = hash('1'), .refused = ERR_FULL };
     rig_exit(&rig, offered(&rig, MIB), 0);
@@ -307,9 +294,8 @@ static void test_refused_files_are_offered_again_at_shutdown(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_deferred_file_is_offered_again_soon(void **state)
+static void test_a_deferred_file_is_offered_again_soon(void **)
 {
-    UNUSED(state);
     struct rig rig;
     offered(&rig, MIB);
     have(&rig, (struct msg_blob_have){ .hash = hash('1'), .refused = ERR_AGAIN });
@@ -322,9 +308,8 @@ static void test_a_deferred_file_is_offered_again_soon(void **state)
     rig_fini(&rig);
 }
 
-static void test_saves_go_last(void **state)
+static void test_saves_go_last(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);

@@ -36,9 +36,8 @@ static void ack(struct rig *rig, struct attempt_key key, uint64_t seq, bool drop
                       .as.ack = { .key = key, .seq = seq, .drop_checkpoint = drop } });
 }
 
-static void test_one_program_a_folder(void **state)
+static void test_one_program_a_folder(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 3);
     rig_ready(&rig);
@@ -56,9 +55,8 @@ static void test_one_program_a_folder(void **state)
     rig_fini(&rig);
 }
 
-static void test_prefetched_waits_for_the_folder_too(void **state)
+static void test_prefetched_waits_for_the_folder_too(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -81,9 +79,8 @@ static void test_prefetched_waits_for_the_folder_too(void **state)
     rig_fini(&rig);
 }
 
-static void test_the_start_says_whether_it_resumed(void **state)
+static void test_the_start_says_whether_it_resumed(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -112,9 +109,8 @@ static void finish(struct rig *rig, bool drop)
     ack(rig, key_of(1, 1), 2, drop);
 }
 
-static void test_it_is_dropped_when_the_coordinator_says_so(void **state)
+static void test_it_is_dropped_when_the_coordinator_says_so(void **)
 {
-    UNUSED(state);
     struct rig rig;
     finish(&rig, true);
     assert_true(rig_get(&rig, AGENT_FX_FORGET)->as.forget.drop_checkpoint);
@@ -124,9 +120,8 @@ static void test_it_is_dropped_when_the_coordinator_says_so(void **state)
     rig_fini(&rig);
 }
 
-static void test_it_is_kept_for_a_newer_attempt(void **state)
+static void test_it_is_kept_for_a_newer_attempt(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -141,9 +136,8 @@ static void test_it_is_kept_for_a_newer_attempt(void **state)
     rig_fini(&rig);
 }
 
-static void test_nobodys_is_dropped(void **state)
+static void test_nobodys_is_dropped(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);

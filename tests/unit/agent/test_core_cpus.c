@@ -31,9 +31,8 @@ static struct cpu_set take(struct cpu_pool *pool, uint32_t n, uint64_t expected)
     return set;
 }
 
-static void test_each_gets_its_own(void **state)
+static void test_each_gets_its_own(void **)
 {
-    UNUSED(state);
     struct cpu_pool pool;
     struct cpu_set set;
     make_machine(&pool, 1, 4, 1);
@@ -47,9 +46,8 @@ static void test_each_gets_its_own(void **state)
     cpu_pool_fini(&pool);
 }
 
-static void test_siblings_stay_together(void **state)
+static void test_siblings_stay_together(void **)
 {
-    UNUSED(state);
     struct cpu_pool pool;
     make_machine(&pool, 1, 4, 2); /* core 0 is CPUs 0 and 4 */
     take(&pool, 2, 0x11);
@@ -60,9 +58,8 @@ static void test_siblings_stay_together(void **state)
 }
 
 /* With few trials each has a core for itself. */
-static void test_single_ones_spread_over_cores(void **state)
+static void test_single_ones_spread_over_cores(void **)
 {
-    UNUSED(state);
     struct cpu_pool pool;
     make_machine(&pool, 1, 2, 2);
     take(&pool, 1, 0x1);
@@ -72,9 +69,8 @@ static void test_single_ones_spread_over_cores(void **state)
     cpu_pool_fini(&pool);
 }
 
-static void test_one_node_if_it_fits(void **state)
+static void test_one_node_if_it_fits(void **)
 {
-    UNUSED(state);
     struct cpu_pool pool;
     make_machine(&pool, 2, 4, 1); /* CPUs 0-3 and 4-7 */
     take(&pool, 3, 0x07);
@@ -83,9 +79,8 @@ static void test_one_node_if_it_fits(void **state)
     cpu_pool_fini(&pool);
 }
 
-static void test_no_cpus_to_give(void **state)
+static void test_no_cpus_to_give(void **)
 {
-    UNUSED(state);
     struct cpu_pool pool;
     struct cpu_set set;
     cpu_pool_init(&pool, NULL, 0);

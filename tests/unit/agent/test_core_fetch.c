@@ -2,6 +2,7 @@
 /* test_core_fetch.c – how much of a file is asked for at once, over links of all sorts.
  */
 #include "agent/engine/core_fetch.h"
+#include "base/minmax.h"
 #include "tests/lib/test.h"
 
 #define MB ((uint64_t)1000000)
@@ -29,15 +30,14 @@ static void ask_all(struct link *link)
     while (
         fetch_flow_ask(&link->flow, (struct mono){ link->now_ns }, &offset, &bytes)) {
         int64_t there = link->now_ns + link->way_ms * NS_PER_MS / 2;
-        int64_t begins = there > link->free_ns ? there : link->free_ns;
+        int64_t begins = MAX_OF(there, link->free_ns);
         link->free_ns = begins + (int64_t)bytes * NS_PER_MS / link->bytes_per_ms;
         size_t at = (link->first + link->len++) % FETCH_ASKED_MAX;
         link->answers[at].offset = offset;
         link->answers[at].bytes = bytes;
         link->answers[at].at_ns = link->free_ns + link->way_ms * NS_PER_MS / 2;
         int64_t queue_ms = (link->free_ns - there) / NS_PER_MS;
-        link->queue_max_ms =
-            queue_ms > link->queue_max_ms ? queue_ms : link->queue_max_ms;
+        link->queue_max_ms = MAX_OF(queue_ms, link->queue_max_ms);
     }
 }
 
@@ -59,9 +59,8 @@ static int64_t fetch_ms(struct link *link, uint64_t size)
 }
 
 /* Whatever the link, it is kept busy, and little queues up. */
-static void test_links_are_used_and_not_flooded(void **state)
+static void test_links_are_used_and_not_flooded(void **)
 {
-    UNUSED(state);
     static const struct {
         int64_t bytes_per_ms, way_ms;
         uint64_t size;
@@ -83,11 +82,10 @@ static void test_links_are_used_and_not_flooded(void **state)
     }
 }
 
-static void test_it_goes_on_where_it_was_cut(void **state)
+static void test_it_goes_on_where_it_was_cut(void **)
 {
-    UNUSED(state);
     struct fetch_flow flow;
-    struct mono now = { 0 };
+    struct mono now = {};
     uint64_t offset = 0;
     uint32_t bytes = 0;
     fetch_flow_init(&flow, 10 * FETCH_PIECE_BYTES, FETCH_PIECE_BYTES + 7);
@@ -101,11 +99,10 @@ static void test_it_goes_on_where_it_was_cut(void **state)
     assert_false(fetch_flow_take(&flow, now, offset, bytes));
 }
 
-static void test_silence_is_noticed(void **state)
+static void test_silence_is_noticed(void **)
 {
-    UNUSED(state);
     struct fetch_flow flow;
-    struct mono now = { 0 };
+    struct mono now = {};
     uint64_t offset = 0;
     uint32_t bytes = 0;
     fetch_flow_init(&flow, 10 * FETCH_PIECE_BYTES, 0);
@@ -119,18 +116,17 @@ static void test_silence_is_noticed(void **state)
 }
 
 /* A coordinator that gives less than it was asked for. */
-static void test_short_answers(void **state)
+static void test_short_answers(void **)
 {
-    UNUSED(state);
     struct fetch_flow flow;
-    struct mono now = { 0 };
+    struct mono now = {};
     uint64_t offset = 0;
     uint32_t bytes = 0;
     fetch_flow_init(&flow, 2 * FETCH_PIECE_BYTES, 0);
     for (unsigned i = 0; i < 200 && flow.have < flow.size; i++) {
         assert_true(fetch_flow_ask(&flow, now, &offset, &bytes));
         assert_int_equal(offset, flow.have);
-        assert_true(fetch_flow_take(&flow, now, offset, bytes < 1000 ? bytes : 1000));
+        assert_true(fetch_flow_take(&flow, now, offset, MIN_OF(bytes, 1000)));
     }
     assert_int_equal(flow.have, flow.size);
     assert_false(fetch_flow_ask(&flow, now, &offset, &bytes));

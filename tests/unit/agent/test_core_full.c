@@ -12,9 +12,8 @@ static void no_space(struct rig *rig, uint64_t serial)
                                           .full = true } });
 }
 
-static void test_it_is_tried_again_until_there_is_space(void **state)
+static void test_it_is_tried_again_until_there_is_space(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -40,9 +39,8 @@ static void test_it_is_tried_again_until_there_is_space(void **state)
     rig_fini(&rig);
 }
 
-static void test_it_fails_with_its_cause_in_the_end(void **state)
+static void test_it_fails_with_its_cause_in_the_end(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -63,9 +61,8 @@ static void test_it_fails_with_its_cause_in_the_end(void **state)
     rig_fini(&rig);
 }
 
-static void test_the_agent_of_a_command_waits_until_it_is_drained(void **state)
+static void test_the_agent_of_a_command_waits_until_it_is_drained(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig.core->config.waits_for_space = true;
@@ -83,9 +80,8 @@ static void test_the_agent_of_a_command_waits_until_it_is_drained(void **state)
 }
 
 /* However long the other one takes. */
-static void test_it_waits_for_its_turn(void **state)
+static void test_it_waits_for_its_turn(void **)
 {
-    UNUSED(state);
     struct agent_event taken = { .kind = AGENT_EV_EXEC_FAILED,
                                  .as.exec_failed = { .cause = "x", .taken = true } };
     struct rig rig;
@@ -103,9 +99,8 @@ static void test_it_waits_for_its_turn(void **state)
 }
 
 /* Nothing runs that would have to end first. */
-static void test_a_stop_ends_it_at_once(void **state)
+static void test_a_stop_ends_it_at_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -121,9 +116,8 @@ static void test_a_stop_ends_it_at_once(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_forgotten_one_is_gone_at_once(void **state)
+static void test_a_forgotten_one_is_gone_at_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -140,9 +134,8 @@ static void test_a_forgotten_one_is_gone_at_once(void **state)
 }
 
 /* A stop that was on its way when the start failed: nothing is tried again. */
-static void test_it_is_not_tried_again_while_stopping(void **state)
+static void test_it_is_not_tried_again_while_stopping(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);

@@ -22,9 +22,8 @@ static uint64_t run_one(struct rig *rig)
     return serial;
 }
 
-static void a_bad_agent_or_sweep_stops_the_attempt(void **state)
+static void a_bad_agent_or_sweep_stops_the_attempt(void **)
 {
-    UNUSED(state);
     static const enum log_action actions[] = { LOG_EXCLUDE_AGENT, LOG_FAIL_SWEEP };
     for (size_t i = 0; i < ARRAY_LEN(actions); i++) {
         struct rig rig;
@@ -41,9 +40,8 @@ static void a_bad_agent_or_sweep_stops_the_attempt(void **state)
 }
 
 /* It ended by itself before TERM came to it, and seemed to be well. */
-static void it_has_failed_however_it_ends(void **state)
+static void it_has_failed_however_it_ends(void **)
 {
-    UNUSED(state);
     struct rig rig;
     uint64_t serial = run_one(&rig);
     prints(&rig, serial, LOG_FAIL_SWEEP, "no data");
@@ -53,9 +51,8 @@ static void it_has_failed_however_it_ends(void **state)
     rig_fini(&rig);
 }
 
-static void no_retry_lets_it_run(void **state)
+static void no_retry_lets_it_run(void **)
 {
-    UNUSED(state);
     struct rig rig;
     uint64_t serial = run_one(&rig);
     prints(&rig, serial, LOG_NO_RETRY, "bad x");
@@ -74,9 +71,8 @@ static void no_retry_lets_it_run(void **state)
     rig_fini(&rig);
 }
 
-static void the_gravest_line_is_told(void **state)
+static void the_gravest_line_is_told(void **)
 {
-    UNUSED(state);
     struct rig rig;
     uint64_t serial = run_one(&rig);
     prints(&rig, serial, LOG_NO_RETRY, "one");
@@ -89,9 +85,8 @@ static void the_gravest_line_is_told(void **state)
 }
 
 /* The coordinator's stop was first: it ends by that, and the rule is told. */
-static void another_stop_stays_the_reason(void **state)
+static void another_stop_stays_the_reason(void **)
 {
-    UNUSED(state);
     struct rig rig;
     uint64_t serial = run_one(&rig);
     rig_stop(&rig, 1, 0, STOP_PRUNED);
@@ -102,9 +97,8 @@ static void another_stop_stays_the_reason(void **state)
     rig_fini(&rig);
 }
 
-static void no_retry_does_not_hide_a_preemption(void **state)
+static void no_retry_does_not_hide_a_preemption(void **)
 {
-    UNUSED(state);
     struct rig rig;
     uint64_t serial = run_one(&rig);
     prints(&rig, serial, LOG_NO_RETRY, "bad x");

@@ -277,17 +277,15 @@ static void sim_run(uint64_t seed, unsigned loss_percent)
     rig_fini(&sim.rig);
 }
 
-static void test_nothing_is_lost_without_faults(void **state)
+static void test_nothing_is_lost_without_faults(void **)
 {
-    UNUSED(state);
     for (uint64_t seed = 1; seed <= 10; seed++) {
         sim_run(seed, 0);
     }
 }
 
-static void test_nothing_is_lost_on_a_bad_network(void **state)
+static void test_nothing_is_lost_on_a_bad_network(void **)
 {
-    UNUSED(state);
     for (uint64_t seed = 1; seed <= 40; seed++) {
         sim_run(seed * 77, 5 + (unsigned)(seed % 4) * 15);
     }

@@ -50,9 +50,8 @@ static const struct report *end_of(const struct rig *rig, uint32_t trial)
     return NULL;
 }
 
-static void test_attempts_wait_in_their_slots_and_start_when_ready(void **state)
+static void test_attempts_wait_in_their_slots_and_start_when_ready(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 2);
     assert_int_equal(rig_assign(&rig, 1, 0), 0);
@@ -73,9 +72,8 @@ static void test_attempts_wait_in_their_slots_and_start_when_ready(void **state)
     rig_fini(&rig);
 }
 
-static void test_what_was_let_go_is_prepared_again(void **state)
+static void test_what_was_let_go_is_prepared_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1);
     rig_assign(&rig, 1, 0);
@@ -87,9 +85,8 @@ static void test_what_was_let_go_is_prepared_again(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_stop_ends_the_wait(void **state)
+static void test_a_stop_ends_the_wait(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1);
     rig_assign(&rig, 1, 0);
@@ -108,9 +105,8 @@ static void test_a_stop_ends_the_wait(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_drain_does_not_wait_for_it(void **state)
+static void test_a_drain_does_not_wait_for_it(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1);
     rig_assign(&rig, 1, 0);
@@ -121,9 +117,8 @@ static void test_a_drain_does_not_wait_for_it(void **state)
     rig_fini(&rig);
 }
 
-static void test_it_goes_on_without_the_coordinator(void **state)
+static void test_it_goes_on_without_the_coordinator(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1);
     rig_assign(&rig, 1, 0);
@@ -133,9 +128,8 @@ static void test_it_goes_on_without_the_coordinator(void **state)
     rig_fini(&rig);
 }
 
-static void test_one_attempt_tells_of_a_failure(void **state)
+static void test_one_attempt_tells_of_a_failure(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 2);
     rig_assign(&rig, 1, 0);
@@ -169,10 +163,9 @@ static void test_one_attempt_tells_of_a_failure(void **state)
 }
 
 /* The next revision may have another project. */
-static void test_revisions_are_prepared_apart(void **state)
+static void test_revisions_are_prepared_apart(void **)
 {
-    UNUSED(state);
-    static const double x[2] = { 0 };
+    static const double x[2] = {};
     struct rig rig;
     begin(&rig, 2);
     rig_assign(&rig, 1, 0);
@@ -190,9 +183,8 @@ static void test_revisions_are_prepared_apart(void **state)
 }
 
 /* A file that cannot be used here is a failed preparation too. */
-static void test_an_unusable_file_fails_one_attempt(void **state)
+static void test_an_unusable_file_fails_one_attempt(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -209,9 +201,8 @@ static void test_an_unusable_file_fails_one_attempt(void **state)
 }
 
 /* What is ready belongs to the other home's sweep of that number. */
-static void test_another_home_is_prepared_anew(void **state)
+static void test_another_home_is_prepared_anew(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1);
     rig_assign(&rig, 1, 0);
@@ -227,9 +218,8 @@ static void test_another_home_is_prepared_anew(void **state)
 }
 
 /* Scratch file systems are cleaned while agents run. */
-static void test_what_is_gone_is_prepared_again(void **state)
+static void test_what_is_gone_is_prepared_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);

@@ -2,6 +2,8 @@
 /* test_core_report.c – gathering, windows, acknowledgement, sending again, logs. */
 #include "tests/unit/agent/rig.h"
 
+#include "base/minmax.h"
+
 #include <math.h>
 #include <string.h>
 
@@ -29,9 +31,8 @@ static void log_ack(struct rig *rig, uint32_t trial, uint64_t offset)
                       .as.log_ack = { .key = rig_key(1, trial), .offset = offset } });
 }
 
-static void test_trivial_trial_is_one_report(void **state)
+static void test_trivial_trial_is_one_report(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -49,9 +50,8 @@ static void test_trivial_trial_is_one_report(void **state)
 }
 
 /* Its output is read before the helper has said that the program runs. */
-static void test_nothing_is_said_before_the_start(void **state)
+static void test_nothing_is_said_before_the_start(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -66,9 +66,8 @@ static void test_nothing_is_said_before_the_start(void **state)
     rig_fini(&rig);
 }
 
-static void test_first_point_goes_at_once_later_ones_gather(void **state)
+static void test_first_point_goes_at_once_later_ones_gather(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -116,9 +115,8 @@ static void take(struct rig *rig, uint64_t *points, unsigned *reports, unsigned 
 }
 
 /* The log and the metrics of 200 lines in two seconds, each acknowledged at once. */
-static void test_a_steady_stream_takes_turns(void **state)
+static void test_a_steady_stream_takes_turns(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -161,9 +159,8 @@ static struct agent_event posted(uint32_t trial)
                                                             .value = value } } };
 }
 
-static void test_posted_points_are_the_attempts_own(void **state)
+static void test_posted_points_are_the_attempts_own(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -181,9 +178,8 @@ static void test_posted_points_are_the_attempts_own(void **state)
     rig_fini(&rig);
 }
 
-static void test_gathered_points_reach_the_spool_within_a_second(void **state)
+static void test_gathered_points_reach_the_spool_within_a_second(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -197,9 +193,8 @@ static void test_gathered_points_reach_the_spool_within_a_second(void **state)
     rig_fini(&rig);
 }
 
-static void test_full_report_closes(void **state)
+static void test_full_report_closes(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -217,9 +212,8 @@ static void test_full_report_closes(void **state)
     rig_fini(&rig);
 }
 
-static void test_flush_is_in_the_spool_even_behind_others(void **state)
+static void test_flush_is_in_the_spool_even_behind_others(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -240,9 +234,8 @@ static void test_flush_is_in_the_spool_even_behind_others(void **state)
     rig_fini(&rig);
 }
 
-static void test_resend_rewinds_once_for_many_complaints(void **state)
+static void test_resend_rewinds_once_for_many_complaints(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -268,9 +261,8 @@ static void test_resend_rewinds_once_for_many_complaints(void **state)
     rig_fini(&rig);
 }
 
-static void test_silence_is_answered_by_sending_again(void **state)
+static void test_silence_is_answered_by_sending_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -281,9 +273,8 @@ static void test_silence_is_answered_by_sending_again(void **state)
     rig_fini(&rig);
 }
 
-static void test_old_and_foreign_acknowledgements_do_nothing(void **state)
+static void test_old_and_foreign_acknowledgements_do_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -299,9 +290,8 @@ static void test_old_and_foreign_acknowledgements_do_nothing(void **state)
     rig_fini(&rig);
 }
 
-static void test_window_holds_reports_back_and_is_shared(void **state)
+static void test_window_holds_reports_back_and_is_shared(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_PEER_UP });
@@ -327,9 +317,8 @@ static void test_window_holds_reports_back_and_is_shared(void **state)
     rig_fini(&rig);
 }
 
-static void test_log_goes_in_pieces_and_gathers_while_one_is_out(void **state)
+static void test_log_goes_in_pieces_and_gathers_while_one_is_out(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -347,9 +336,8 @@ static void test_log_goes_in_pieces_and_gathers_while_one_is_out(void **state)
     rig_fini(&rig);
 }
 
-static void test_log_window_bounds_what_is_out(void **state)
+static void test_log_window_bounds_what_is_out(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -361,9 +349,8 @@ static void test_log_window_bounds_what_is_out(void **state)
     rig_fini(&rig);
 }
 
-static void test_ended_attempt_waits_for_its_log(void **state)
+static void test_ended_attempt_waits_for_its_log(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -379,9 +366,8 @@ static void test_ended_attempt_waits_for_its_log(void **state)
     rig_fini(&rig);
 }
 
-static void test_log_is_given_up_when_never_acknowledged(void **state)
+static void test_log_is_given_up_when_never_acknowledged(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -399,9 +385,8 @@ static void test_log_is_given_up_when_never_acknowledged(void **state)
     rig_fini(&rig);
 }
 
-static void test_reconnect_sends_everything_unacknowledged_again(void **state)
+static void test_reconnect_sends_everything_unacknowledged_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -421,9 +406,8 @@ static void test_reconnect_sends_everything_unacknowledged_again(void **state)
     rig_fini(&rig);
 }
 
-static void test_full_spool_thins_points_and_counts_them(void **state)
+static void test_full_spool_thins_points_and_counts_them(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     agent_core_limit_spool(rig.core, 4000);
@@ -458,9 +442,8 @@ static void test_full_spool_thins_points_and_counts_them(void **state)
 }
 
 /* 11 million points in 11 seconds: the first, the last, and the extremes are there. */
-static void test_a_flood_of_points_is_thinned(void **state)
+static void test_a_flood_of_points_is_thinned(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -499,8 +482,8 @@ static void test_a_flood_of_points_is_thinned(void **state)
                 reported += report->points.len;
                 for (size_t i = 0; i < report->points.len; i++) {
                     last = report->points.value[i];
-                    least = last < least ? last : least;
-                    greatest = last > greatest ? last : greatest;
+                    least = MIN_OF(last, least);
+                    greatest = MAX_OF(last, greatest);
                 }
             }
         }

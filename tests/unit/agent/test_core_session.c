@@ -4,9 +4,8 @@
 
 #include <string.h>
 
-static void test_hello_says_nothing_held_at_first(void **state)
+static void test_hello_says_nothing_held_at_first(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     assert_int_equal(rig_deadline_ms(&rig), -1);
@@ -16,9 +15,8 @@ static void test_hello_says_nothing_held_at_first(void **state)
     rig_fini(&rig);
 }
 
-static void test_unanswered_hello_is_repeated(void **state)
+static void test_unanswered_hello_is_repeated(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_PEER_UP });
@@ -29,9 +27,8 @@ static void test_unanswered_hello_is_repeated(void **state)
     rig_fini(&rig);
 }
 
-static void test_heartbeat_only_when_silent_for_a_third_of_the_lease(void **state)
+static void test_heartbeat_only_when_silent_for_a_third_of_the_lease(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -49,9 +46,8 @@ static void test_heartbeat_only_when_silent_for_a_third_of_the_lease(void **stat
     rig_fini(&rig);
 }
 
-static void test_no_heartbeat_while_disconnected(void **state)
+static void test_no_heartbeat_while_disconnected(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -60,9 +56,8 @@ static void test_no_heartbeat_while_disconnected(void **state)
     rig_fini(&rig);
 }
 
-static void test_hello_wanted_says_hello_again_but_not_in_bursts(void **state)
+static void test_hello_wanted_says_hello_again_but_not_in_bursts(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -76,9 +71,8 @@ static void test_hello_wanted_says_hello_again_but_not_in_bursts(void **state)
     rig_fini(&rig);
 }
 
-static void test_refusal_is_said_and_tried_again_much_later(void **state)
+static void test_refusal_is_said_and_tried_again_much_later(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_PEER_UP });
@@ -94,9 +88,8 @@ static void test_refusal_is_said_and_tried_again_much_later(void **state)
     rig_fini(&rig);
 }
 
-static void test_held_attempts_are_presented_in_every_state(void **state)
+static void test_held_attempts_are_presented_in_every_state(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 3);
     rig_ready(&rig);
@@ -129,9 +122,8 @@ static void test_held_attempts_are_presented_in_every_state(void **state)
     rig_fini(&rig);
 }
 
-static void test_verdicts_keep_stop_forget(void **state)
+static void test_verdicts_keep_stop_forget(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 3);
     rig_ready(&rig);
@@ -165,9 +157,8 @@ static void test_verdicts_keep_stop_forget(void **state)
 
 /* The agent had said hello twice; only the second answer knows that its attempt has
  * been given to somebody else. */
-static void test_the_later_of_two_welcomes_counts(void **state)
+static void test_the_later_of_two_welcomes_counts(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -184,9 +175,8 @@ static void test_the_later_of_two_welcomes_counts(void **state)
     rig_fini(&rig);
 }
 
-static void test_other_home_stops_and_forgets_everything(void **state)
+static void test_other_home_stops_and_forgets_everything(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -210,9 +200,8 @@ static void test_other_home_stops_and_forgets_everything(void **state)
     rig_fini(&rig);
 }
 
-static void test_drain_lets_running_end_and_says_bye(void **state)
+static void test_drain_lets_running_end_and_says_bye(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -237,9 +226,8 @@ static void test_drain_lets_running_end_and_says_bye(void **state)
     rig_fini(&rig);
 }
 
-static void test_stop_now_preempts_and_waits_only_so_long(void **state)
+static void test_stop_now_preempts_and_waits_only_so_long(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_ready(&rig);
@@ -258,9 +246,8 @@ static void test_stop_now_preempts_and_waits_only_so_long(void **state)
     rig_fini(&rig);
 }
 
-static void test_shutdown_without_coordinator_is_immediate(void **state)
+static void test_shutdown_without_coordinator_is_immediate(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_SHUTDOWN });
@@ -269,9 +256,8 @@ static void test_shutdown_without_coordinator_is_immediate(void **state)
     rig_fini(&rig);
 }
 
-static void test_restored_reports_are_presented_and_an_unended_one_is_lost(void **state)
+static void test_restored_reports_are_presented_and_an_unended_one_is_lost(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     struct agent_ev_restored restored = { .key = rig_key(1, 5),
@@ -303,9 +289,8 @@ static void test_restored_reports_are_presented_and_an_unended_one_is_lost(void 
 }
 
 /* A full disk kept 6..7 in memory, where they were acknowledged: so was 1..5. */
-static void test_restored_reports_of_an_unknown_home_are_not_presented(void **state)
+static void test_restored_reports_of_an_unknown_home_are_not_presented(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init_home(&rig, 1, NULL);
     struct agent_ev_restored restored = {
@@ -319,9 +304,8 @@ static void test_restored_reports_of_an_unknown_home_are_not_presented(void **st
     rig_fini(&rig);
 }
 
-static void test_restored_reports_before_a_gap_are_done(void **state)
+static void test_restored_reports_before_a_gap_are_done(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 1);
     struct agent_ev_restored restored = {
@@ -342,9 +326,8 @@ static void test_restored_reports_before_a_gap_are_done(void **state)
 }
 
 /* The coordinator gives up the attempts that a stalled hello lacks. */
-static void test_a_welcome_that_omits_an_attempt_gets_a_new_hello(void **state)
+static void test_a_welcome_that_omits_an_attempt_gets_a_new_hello(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const struct verdict keep = { .key = rig_key(1, 0), .verdict = VERDICT_KEEP };
     rig_init(&rig, 2);
@@ -354,6 +337,24 @@ static void test_a_welcome_that_omits_an_attempt_gets_a_new_hello(void **state)
     assert_int_equal(rig_count(&rig, AGENT_FX_HELLO), 0);
     rig_welcome(&rig, "home-1", NULL, 0);
     assert_int_equal(rig_get(&rig, AGENT_FX_HELLO)->as.hello.held_len, 1);
+    rig_fini(&rig);
+}
+
+/* Otherwise an acknowledgement of 1..5 would also cover the recovered files. */
+static void test_restored_reports_before_recovered_files_are_done(void **)
+{
+    struct rig rig;
+    rig_init(&rig, 1);
+    struct agent_event event = {
+        .kind = AGENT_EV_RESTORED,
+        .as.restored = { .key = rig_key(1, 5), .id = 1, .first_seq = 1, .last_seq = 5 }
+    };
+    rig_step(&rig, event);
+    event.as.restored.id = 2;
+    event.as.restored.last_seq = 1;
+    rig_step(&rig, event);
+    assert_int_equal(rig_count(&rig, AGENT_FX_SPOOL_TRIM), 1);
+    assert_int_equal(rig_get(&rig, AGENT_FX_SPOOL_TRIM)->id, 1);
     rig_fini(&rig);
 }
 
@@ -377,6 +378,7 @@ int main(void)
         TEST(test_restored_reports_of_an_unknown_home_are_not_presented),
         TEST(test_restored_reports_before_a_gap_are_done),
         TEST(test_a_welcome_that_omits_an_attempt_gets_a_new_hello),
+        TEST(test_restored_reports_before_recovered_files_are_done),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,9 +29,8 @@ static void end(struct rig *rig, uint64_t serial, uint64_t wall_ms)
                                         .as.exited = { .wall_ms = wall_ms } });
 }
 
-static void test_as_many_as_asked_for(void **state)
+static void test_as_many_as_asked_for(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 4);
     rig_ready(&rig);
@@ -46,9 +45,8 @@ static void test_as_many_as_asked_for(void **state)
 }
 
 /* Of a sweep that says nothing: the machine is divided by what can run here at once. */
-static void test_an_even_share(void **state)
+static void test_an_even_share(void **)
 {
-    UNUSED(state);
     static const struct {
         uint32_t slots;
         struct agent_ev_sweep file;
@@ -80,9 +78,8 @@ static void test_an_even_share(void **state)
 }
 
 /* Its number stays; it runs where there is time. */
-static void test_too_few_are_free(void **state)
+static void test_too_few_are_free(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 2);
     rig_ready(&rig);
@@ -96,9 +93,8 @@ static void test_too_few_are_free(void **state)
 }
 
 /* Binding a program takes longer than some run. */
-static void test_brief_programs_are_not_bound(void **state)
+static void test_brief_programs_are_not_bound(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 4);
     rig_ready(&rig);
@@ -111,9 +107,8 @@ static void test_brief_programs_are_not_bound(void **state)
 }
 
 /* Also when the coordinator counts one as gone that is still being stopped. */
-static void test_who_spans_machines_is_alone(void **state)
+static void test_who_spans_machines_is_alone(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, 4);
     rig_ready(&rig);

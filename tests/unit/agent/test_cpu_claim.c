@@ -13,7 +13,7 @@
 static void put(struct tmpdir *dir, const char *path, const char *text)
 {
     AUTO_FREE char *full = mem_printf("%s/sys/devices/system/%s", dir->path, path);
-    struct err err = { 0 };
+    struct err err = {};
     char *slash = strrchr(full, '/');
     *slash = '\0';
     assert_ok(fsx_mkdirs(full, 0700, &err), &err);
@@ -22,9 +22,8 @@ static void put(struct tmpdir *dir, const char *path, const char *text)
 }
 
 /* Two nodes of two cores with two threads, numbered as Linux does it. */
-static void test_cores_and_nodes(void **state)
+static void test_cores_and_nodes(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct cpu_set allowed;
     struct cpu_place places[CPUS_PER_AGENT_MAX];
@@ -62,14 +61,13 @@ offer(const char *allowed, uint32_t cpus, enum resource_source by)
     return found;
 }
 
-static void test_agents_of_one_machine(void **state)
+static void test_agents_of_one_machine(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct cpu_claim one;
     struct cpu_claim two;
     struct cpu_claim three;
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&dir);
     setenv(CPU_CLAIM_ENV, tmpdir_path(&dir, "cpus"), 1);
     struct resources_found half = offer("0-7", 4, RESOURCES_BY_OPTION);
@@ -92,11 +90,10 @@ static void test_agents_of_one_machine(void **state)
     cpu_claim_release(&three); /* harmless */
 }
 
-static void test_what_cannot_be_claimed(void **state)
+static void test_what_cannot_be_claimed(void **)
 {
-    UNUSED(state);
     struct cpu_claim claim;
-    struct err err = { 0 };
+    struct err err = {};
     struct resources_found quota = offer("0-7", 2, RESOURCES_BY_CGROUP);
     assert_code(cpu_claim_take(&quota, &claim, &err), ERR_STATE);
     struct resources_found many = offer("0-7", 16, RESOURCES_BY_OPTION);

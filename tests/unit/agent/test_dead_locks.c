@@ -15,9 +15,8 @@
 #define OTHER_MACHINE "another/1 1 1\n"
 
 /* Takes the place of the library's. */
-const char *network_fs_of(const char *path)
+const char *network_fs_of(const char *)
 {
-    UNUSED(path);
     return "NFS";
 }
 
@@ -27,12 +26,11 @@ static void make_old(const char *path)
     assert_int_equal(utimensat(AT_FDCWD, path, times, 0), 0);
 }
 
-static void only_a_silent_machine_loses_its_work_dir(void **state)
+static void only_a_silent_machine_loses_its_work_dir(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FD int first = -1;
     AUTO_FD int second = -1;
     assert_ok(identity_lock_one(dir.path, true, &first, &err), &err);
@@ -46,14 +44,13 @@ static void only_a_silent_machine_loses_its_work_dir(void **state)
     assert_code(identity_lock_one(dir.path, true, &second, &err), ERR_LOCKED);
 }
 
-static void a_silent_maker_loses_its_cache_entry(void **state)
+static void a_silent_maker_loses_its_cache_entry(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct cache_entry first;
     struct cache_entry second;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(cache_open(dir.path, "things", "a", &first, &err), &err);
     tmpdir_write(&dir, "things/a.owner", OTHER_MACHINE);
     assert_ok(cache_open(dir.path, "things", "a", &second, &err), &err);
@@ -67,9 +64,8 @@ static void a_silent_maker_loses_its_cache_entry(void **state)
     cache_close(&second);
 }
 
-static void an_abandoned_upload_continues(void **state)
+static void an_abandoned_upload_continues(void **)
 {
-    UNUSED(state);
     static const struct blob_hash abc = {
         "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
     };
@@ -78,7 +74,7 @@ static void an_abandoned_upload_continues(void **state)
     AUTO_FREE char *path = mem_printf("%s/ba/%s.part", dir.path, abc.hex);
     struct blob_part *first = NULL;
     struct blob_part *second = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(blob_part_open(dir.path, &abc, 3, &first, &err), &err);
     assert_ok(blob_part_write(first, 0, "a", 1, &err), &err);
     assert_code(blob_part_open(dir.path, &abc, 3, &second, &err), ERR_LOCKED);

@@ -71,22 +71,21 @@ static void write_file(const char *top, const char *name, const char *text)
 {
     AUTO_FREE char *path = fsx_path_join(top, name);
     AUTO_FREE char *dir = mem_strndup(path, (size_t)(text_base_name(path) - path));
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_mkdirs(dir, 0700, &err), &err);
     assert_ok(fsx_write_atomic(path, text, strlen(text), 0600, &err), &err);
 }
 
-static void test_find(void **state)
+static void test_find(void **)
 {
-    UNUSED(state);
     char top[] = "/tmp/winnow-manager-XXXXXX";
-    struct err err = { 0 };
+    struct err err = {};
     assert_non_null(mkdtemp(top));
     for (size_t i = 0; i < ARRAY_LEN(files); i++) {
         write_file(top, files[i][0], files[i][1]);
     }
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        CLEANUP(env_texts_fini) struct env_texts command = { 0 };
+        CLEANUP(env_texts_fini) struct env_texts command = {};
         env_manager_add_list(rows[i].command, &command);
         CLEANUP(managed_project_fini)
         struct managed_project found =

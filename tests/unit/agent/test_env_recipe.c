@@ -20,7 +20,7 @@
 /* A project with one file of everything that a recipe looks at. */
 static void project_make(struct tmpdir *dir)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_mkdirs(tmpdir_path(dir, "wheels"), 0700, &err), &err);
     assert_ok(fsx_mkdirs(tmpdir_path(dir, "lib/x"), 0700, &err), &err);
     tmpdir_write(dir, "python_env.yaml",
@@ -37,14 +37,13 @@ recipe_of(struct tmpdir *dir, const char *project, struct env_recipe *recipe)
 {
     char *AUTO_FREE text = mem_printf(HEAD "project: %s\n", project);
     struct sweep_spec *spec = spec_rig_must(text, "name: p");
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(env_recipe_read(spec, dir->path, recipe, &err), &err);
     sweep_spec_destroy(spec);
 }
 
-static void all_that_files_name(void **state)
+static void all_that_files_name(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct env_recipe recipe;
     tmpdir_init(&dir);
@@ -60,9 +59,8 @@ static void all_that_files_name(void **state)
     env_recipe_fini(&recipe);
 }
 
-static void what_makes_it_another(void **state)
+static void what_makes_it_another(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *file, *text;
         bool other;
@@ -97,9 +95,8 @@ static void what_makes_it_another(void **state)
     env_recipe_fini(&before);
 }
 
-static void where_it_is_said(void **state)
+static void where_it_is_said(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct env_recipe recipe;
     tmpdir_init(&dir);
@@ -117,11 +114,10 @@ static void where_it_is_said(void **state)
     env_recipe_fini(&recipe);
 }
 
-static void python_has_both_names(void **state)
+static void python_has_both_names(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
-    struct err err = { 0 };
+    struct err err = {};
     bool made = false;
     tmpdir_init(&dir);
     assert_ok(fsx_mkdirs(tmpdir_path(&dir, "a"), 0700, &err), &err);

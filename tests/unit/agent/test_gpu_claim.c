@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_gpu_claim.c – agents that share the GPUs of a machine. */
-#include "agent/machine/machine.h"
+#include "agent/gpu/attempt/gpu_claim.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>
@@ -18,7 +18,7 @@ struct offer {
 static void offer_init(struct offer *offer, const char *root, const char *gpus)
 {
     AUTO_FREE char *locks = fsx_path_join(root, "locks");
-    struct err err = { 0 };
+    struct err err = {};
     /* The test has one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
     setenv(GPU_CLAIM_ENV, locks, 1);
     offer->found = (struct resources_found){ .cpus = 1 };
@@ -34,9 +34,8 @@ static uint64_t take(struct offer *offer, uint64_t mask, int *fd)
     return code == ERR_OK ? mask : 0;
 }
 
-static void test_agents_take_turns(void **state)
+static void test_agents_take_turns(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct offer a;
     struct offer b;
@@ -57,9 +56,8 @@ static void test_agents_take_turns(void **state)
     close(fd);
 }
 
-static void test_substitutes_are_not_busy(void **state)
+static void test_substitutes_are_not_busy(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct offer a;
     struct offer b;
@@ -78,9 +76,8 @@ static void test_substitutes_are_not_busy(void **state)
     assert_int_equal(take(&b, 4, &third), 2);
 }
 
-static void test_a_shared_claim_yields_to_a_waiting_agent(void **state)
+static void test_a_shared_claim_yields_to_a_waiting_agent(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct offer a;
     struct offer b;
@@ -100,14 +97,13 @@ static void test_a_shared_claim_yields_to_a_waiting_agent(void **state)
     assert_int_equal(take(&b, 1, &fd), 1);
 }
 
-static void test_uuid_and_index_are_one_device(void **state)
+static void test_uuid_and_index_are_one_device(void **)
 {
-    UNUSED(state);
     static const char text[] = "GPU UUID: \t GPU-5f8c-11\nDevice Minor: \t 0\n";
     AUTO_TMPDIR struct tmpdir dir;
     struct offer by_index;
     struct offer by_uuid;
-    struct err err = { 0 };
+    struct err err = {};
     int fd = -1;
     tmpdir_init(&dir);
     AUTO_FREE char *device = fsx_path_join(dir.path, "proc/driver/nvidia/gpus/0000:01");
@@ -122,9 +118,8 @@ static void test_uuid_and_index_are_one_device(void **state)
     close(fd);
 }
 
-static void test_abbreviations_without_a_driver(void **state)
+static void test_abbreviations_without_a_driver(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *name;
         uint64_t taken;

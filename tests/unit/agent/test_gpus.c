@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_gpus.c – devices by index and UUID, and what a trial is shown. */
-#include "agent/machine/gpus.h"
+#include "agent/gpu/gpus.h"
 #include "tests/lib/test.h"
 
 #include <string.h>
@@ -20,12 +20,11 @@ static const char *env_of(const struct gpus *gpus, uint64_t mask, struct strbuf 
     return strbuf_cstr(out);
 }
 
-static void test_by_index(void **state)
+static void test_by_index(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     struct gpus gpus;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(gpus_parse(" 2, 5", "--gpus", &gpus, &err), &err);
     assert_int_equal(gpus.numbers[1], 5);
     assert_string_equal(env_of(&gpus, 1 << 5, &out),
@@ -42,13 +41,12 @@ static void test_by_index(void **state)
     assert_int_equal(gpus.len, 0);
 }
 
-static void test_wrong_lists(void **state)
+static void test_wrong_lists(void **)
 {
-    UNUSED(state);
     static const char *const bad[] = { "64",   "1,1",  "0,,1",    "0,", "-1",
                                        "gpu0", "GPU-", "GPU-a b", "0;1" };
     struct gpus gpus;
-    struct err err = { 0 };
+    struct err err = {};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
         assert_code(gpus_parse(bad[i], "--gpus", &gpus, &err), ERR_USAGE);
         assert_non_null(strstr(err.msg, bad[i]));
@@ -56,9 +54,8 @@ static void test_wrong_lists(void **state)
 }
 
 /* The library of CUDA stops at the first entry that it does not know. */
-static void test_as_the_driver_reads_it(void **state)
+static void test_as_the_driver_reads_it(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     struct gpus gpus;
     gpus_parse_visible("3,-1,0", &gpus);
@@ -76,9 +73,8 @@ static void test_as_the_driver_reads_it(void **state)
     assert_false(gpus_is_variable(&gpus, "CUDA_DEVICE_ORDER=PCI_BUS_ID"));
 }
 
-static void test_amd(void **state)
+static void test_amd(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     struct gpus gpus;
     gpus_count(2, &gpus);
@@ -90,9 +86,20 @@ static void test_amd(void **state)
     assert_false(gpus_is_variable(&gpus, "ROCR_VISIBLE_DEVICES=0,1"));
 }
 
+static void test_sharing_keeps_the_users_values(void **)
+{
+    static const char *const entries[] = { "A=1", "TF_FORCE_GPU_ALLOW_GROWTH=false",
+                                           nullptr };
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(1024);
+    assert_int_equal(gpus_print_sharing(gpus_sharing_unset(entries), &out), 1);
+    assert_string_equal(strbuf_cstr(&out), "XLA_PYTHON_CLIENT_PREALLOCATE=false");
+    assert_int_equal(gpus_print_sharing(gpus_sharing_unset(entries + 2), &out), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(test_sharing_keeps_the_users_values),
         TEST(test_by_index),
         TEST(test_wrong_lists),
         TEST(test_as_the_driver_reads_it),

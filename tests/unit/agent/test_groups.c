@@ -16,7 +16,7 @@
 static struct groups *open_or_skip(void)
 {
     char name[32];
-    struct err err = { 0 };
+    struct err err = {};
     (void)snprintf(name, sizeof name, "test-%d", (int)getpid());
     struct groups *groups = groups_open(name, &err);
     if (groups == NULL) {
@@ -47,12 +47,11 @@ static int run_in(int fd, size_t mib)
     return status;
 }
 
-static void test_the_kernel_holds_it_to_its_limit(void **state)
+static void test_the_kernel_holds_it_to_its_limit(void **)
 {
-    UNUSED(state);
     struct groups *groups = open_or_skip();
     struct group_end end;
-    struct err err = { 0 };
+    struct err err = {};
     int fd = -1;
     assert_ok(groups_make(groups, "run-1", 64 * MIB, &fd, &err), &err);
     assert_int_equal(run_in(fd, 8), 0);
@@ -72,12 +71,11 @@ static void test_the_kernel_holds_it_to_its_limit(void **state)
 }
 
 /* What a killed agent left is removed by its next process. */
-static void test_leftovers_are_removed(void **state)
+static void test_leftovers_are_removed(void **)
 {
-    UNUSED(state);
     struct groups *groups = open_or_skip();
     struct group_end end;
-    struct err err = { 0 };
+    struct err err = {};
     int fd = -1;
     assert_ok(groups_make(groups, "left", 64 * MIB, &fd, &err), &err);
     groups_close(groups);

@@ -91,7 +91,7 @@ static void overwrite_through_link(void)
 
 static struct input_watch *watch_new_data(size_t files)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct data_version version;
     assert_ok(fsx_mkdirs("data/sub", 0700, &err), &err);
     put(FILE_PATH, "a");
@@ -126,9 +126,8 @@ static bool holds_after(void (*change)(void), size_t files)
     return holds;
 }
 
-static void test_changes_are_detected(void **state)
+static void test_changes_are_detected(void **)
 {
-    UNUSED(state);
     static void (*const changes[])(void) = { overwrite,
                                              overwrite_and_restore,
                                              overwrite_and_backdate,
@@ -145,9 +144,8 @@ static void test_changes_are_detected(void **state)
     }
 }
 
-static void test_linking_and_opening_are_no_changes(void **state)
+static void test_linking_and_opening_are_no_changes(void **)
 {
-    UNUSED(state);
     assert_true(holds_after(link_and_open, 0));
     assert_true(holds_after(link_and_open, INPUT_SMALL_ENTRIES_MAX));
 }

@@ -12,9 +12,8 @@ judge(struct lifetime *lifetime, int minute, size_t running)
     return lifetime_decide(lifetime, &facts);
 }
 
-static void test_end(void **state)
+static void test_end(void **)
 {
-    UNUSED(state);
     struct lifetime lifetime = { .begun_ms = 1, .ends_ms = 3600000 };
     assert_int_equal(judge(&lifetime, 0, 0), LIFETIME_CONTINUE);
     assert_int_equal(lifetime_deadline_ms(&lifetime), 3600000 - LIFETIME_SAVE_MS);
@@ -22,9 +21,8 @@ static void test_end(void **state)
     assert_int_equal(judge(&lifetime, 60, 1), LIFETIME_EXIT);
 }
 
-static void test_lead_time(void **state)
+static void test_lead_time(void **)
 {
-    UNUSED(state);
     struct lifetime lifetime = { .begun_ms = 1, .ends_ms = 3600001, .lead_ms = 600000 };
     assert_int_equal(judge(&lifetime, 49, 1), LIFETIME_CONTINUE);
     assert_int_equal(judge(&lifetime, 50, 1), LIFETIME_EXIT);
@@ -32,9 +30,8 @@ static void test_lead_time(void **state)
     assert_int_equal(lifetime_lead_ms(&lifetime), 1800000);
 }
 
-static void test_idle(void **state)
+static void test_idle(void **)
 {
-    UNUSED(state);
     struct lifetime lifetime = { .begun_ms = 1, .idle_exit_ms = 300000 };
     assert_int_equal(judge(&lifetime, 0, 0), LIFETIME_CONTINUE);
     assert_int_equal(judge(&lifetime, 4, 1), LIFETIME_CONTINUE);
@@ -52,9 +49,8 @@ judge_link(struct lifetime *lifetime, int minute, bool is_offline)
     return lifetime_decide(lifetime, &facts);
 }
 
-static void test_abandoned(void **state)
+static void test_abandoned(void **)
 {
-    UNUSED(state);
     struct lifetime lifetime = { .begun_ms = 1, .offline_exit_ms = 600000 };
     assert_int_equal(judge_link(&lifetime, 20, true), LIFETIME_CONTINUE);
     assert_int_equal(judge_link(&lifetime, 29, true), LIFETIME_CONTINUE);
@@ -65,9 +61,8 @@ static void test_abandoned(void **state)
     assert_int_equal(judge_link(&lifetime, 9999, true), LIFETIME_CONTINUE);
 }
 
-static void test_whole_job(void **state)
+static void test_whole_job(void **)
 {
-    UNUSED(state);
     static const int64_t cases[][2] = { { 5000, 2000 },
                                         { 600000, 60000 },
                                         { 36000000, 300000 } };
@@ -77,9 +72,8 @@ static void test_whole_job(void **state)
     }
 }
 
-static void test_suspension(void **state)
+static void test_suspension(void **)
 {
-    UNUSED(state);
     struct lifetime lifetime = { .begun_ms = 1, .ends_ms = 3600001 };
     assert_int_equal(judge(&lifetime, 50, 1), LIFETIME_CONTINUE);
     assert_false(lifetime_was_suspended(&lifetime, 3001001));

@@ -5,9 +5,8 @@
 
 #define MIB ((uint64_t)1024 * 1024)
 
-static void test_cpu_lists(void **state)
+static void test_cpu_lists(void **)
 {
-    UNUSED(state);
     struct cpu_set set;
     assert_true(limit_text_cpu_list("0-3,8,10-11\n", &set));
     assert_int_equal(set.bits[0], 0xd0f);
@@ -19,9 +18,8 @@ static void test_cpu_lists(void **state)
     }
 }
 
-static void test_cpu_quotas(void **state)
+static void test_cpu_quotas(void **)
 {
-    UNUSED(state);
     assert_int_equal(limit_text_cpu_max("max 100000\n"), 0);
     assert_int_equal(limit_text_cpu_max("200000 100000\n"), 2);
     assert_int_equal(limit_text_cpu_max("250000 100000"), 3);
@@ -33,9 +31,8 @@ static void test_cpu_quotas(void **state)
     assert_int_equal(limit_text_cpu_quota("400000\n", ""), 0);
 }
 
-static void test_memory(void **state)
+static void test_memory(void **)
 {
-    UNUSED(state);
     assert_int_equal(limit_text_memory("max\n"), 0);
     assert_int_equal(limit_text_memory("1048576\n"), MIB);
     assert_int_equal(limit_text_memory("9223372036854771712\n"), 0);
@@ -46,9 +43,8 @@ static void test_memory(void **state)
 }
 
 /* Captured from Slurm 22.05. */
-static void test_slurm(void **state)
+static void test_slurm(void **)
 {
-    UNUSED(state);
     struct slurm_texts batch = { .cpus_on_node = "3",
                                  .gtids = "0",
                                  .mem_per_cpu = "512" };
@@ -67,9 +63,8 @@ static void test_slurm(void **state)
     assert_int_equal(limit_text_slurm_cpus(&none), 0);
 }
 
-static void test_hosts(void **state)
+static void test_hosts(void **)
 {
-    UNUSED(state);
     assert_int_equal(limit_text_host_slots("a 4 b 8", "b.example.org"), 8);
     assert_int_equal(limit_text_host_slots("a 4 b 8 a 1", "a"), 5);
     assert_int_equal(limit_text_host_slots("a 4 b 8", "c"), 0);

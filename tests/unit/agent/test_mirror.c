@@ -41,7 +41,7 @@ static void scene_fini(struct scene *scene)
 /* The answer's text, or "forward". */
 static const char *ask(struct scene *scene, enum endpoint_id endpoint, const char *json)
 {
-    struct err err = { 0 };
+    struct err err = {};
     mirror_answer_fini(&scene->answer);
     json_decref(scene->args);
     scene->args = NULL;
@@ -57,10 +57,9 @@ static const char *ask(struct scene *scene, enum endpoint_id endpoint, const cha
 
 #define assert_has(text, part) assert_non_null(strstr((text), (part)))
 
-static void its_own_run_goes_to_the_trial(void **state)
+static void its_own_run_goes_to_the_trial(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     assert_has(ask(&s, EP_RUN_GET, "{\"run_id\": \"" OWN "\"}"), "svm/17");
     ask(&s, EP_RUN_LOG_BATCH,
@@ -98,10 +97,9 @@ static void its_own_run_goes_to_the_trial(void **state)
 }
 
 /* What is sent twice is a point once; a client that logs a model sends old points. */
-static void points_count_once(void **state)
+static void points_count_once(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     for (int i = 0; i < 2; i++) {
         ask(&s, EP_RUN_LOG_BATCH,
@@ -122,10 +120,9 @@ static void points_count_once(void **state)
     scene_fini(&s);
 }
 
-static void runs_below_it_are_recorded(void **state)
+static void runs_below_it_are_recorded(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     const char *made = ask(&s, EP_RUN_CREATE,
                            "{\"run_name\": \"fold 1\", \"tags\": [{\"key\":"
@@ -145,10 +142,9 @@ static void runs_below_it_are_recorded(void **state)
 }
 
 /* Clients that were not told of the trial's run make one: it is that. */
-static void the_first_run_that_is_made_is_the_trials(void **state)
+static void the_first_run_that_is_made_is_the_trials(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     const char *first =
         ask(&s, EP_RUN_CREATE, "{\"experiment_id\": \"7\", \"run_name\": \"mine\"}");
@@ -164,10 +160,9 @@ static void the_first_run_that_is_made_is_the_trials(void **state)
     scene_fini(&s);
 }
 
-static void an_experiment_that_is_not_known_is_the_coordinators(void **state)
+static void an_experiment_that_is_not_known_is_the_coordinators(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     ask(&s, EP_RUN_GET, "{\"run_id\": \"" OWN "\"}");
     assert_string_equal(ask(&s, EP_RUN_CREATE, "{\"experiment_id\": \"7\"}"),
@@ -188,10 +183,9 @@ static void an_experiment_that_is_not_known_is_the_coordinators(void **state)
     scene_fini(&s);
 }
 
-static void models_of_its_runs_are_recorded(void **state)
+static void models_of_its_runs_are_recorded(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     assert_has(ask(&s, EP_LOGGED_MODEL_CREATE,
                    "{\"experiment_id\": \"0\", \"name\": \"model\", \"source_run_id\": "
@@ -234,10 +228,9 @@ static void models_of_its_runs_are_recorded(void **state)
 }
 
 /* Autologging names the same model and data with every epoch. */
-static void what_a_run_was_given_is_listed_once(void **state)
+static void what_a_run_was_given_is_listed_once(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     for (int i = 0; i < 2; i++) {
         ask(&s, EP_RUN_LOG_INPUTS,
@@ -262,10 +255,9 @@ static void what_a_run_was_given_is_listed_once(void **state)
 
 /* A model shows every point; one with more than are kept is the coordinator's to show.
  */
-static void models_keep_their_points(void **state)
+static void models_keep_their_points(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     static const char get[] = "{\"model_id\": \"m-" CHILD "\"}";
     ask(&s, EP_LOGGED_MODEL_CREATE,
@@ -294,10 +286,9 @@ static void models_keep_their_points(void **state)
 }
 
 /* A report could not hold it. */
-static void large_requests_are_forwarded(void **state)
+static void large_requests_are_forwarded(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     AUTO_FREE char *value = mem_alloc(PARAM_VALUE_CHARS_MAX + 1);
     memset(value, 'v', PARAM_VALUE_CHARS_MAX);
@@ -315,10 +306,9 @@ static void large_requests_are_forwarded(void **state)
     scene_fini(&s);
 }
 
-static void everything_else_is_forwarded(void **state)
+static void everything_else_is_forwarded(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     assert_string_equal(ask(&s, EP_RUN_GET, "{\"run_id\": \"" CHILD "\"}"), "forward");
     assert_string_equal(ask(&s, EP_RUN_SEARCH, "{}"), "forward");
@@ -336,13 +326,12 @@ static void everything_else_is_forwarded(void **state)
     scene_fini(&s);
 }
 
-static void a_failed_run_counts_until_the_program_tries_again(void **state)
+static void a_failed_run_counts_until_the_program_tries_again(void **)
 {
     static const char own_fails[] = "{\"run_id\": \"" OWN "\", \"status\": \"FAILED\"}";
     static const char second_fails[] =
         "{\"run_id\": \"" CHILD "\", \"status\": \"FAILED\"}";
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     ask(&s, EP_RUN_UPDATE, own_fails);
     assert_true(mirror_has_failed(s.mirror));

@@ -23,10 +23,8 @@
 
 /* Takes the place of the C library's.
  * NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name) */
-int flock(int fd, int operation)
+int flock(int, int)
 {
-    UNUSED(fd);
-    UNUSED(operation);
     errno = ENOSYS;
     return -1;
 }
@@ -43,16 +41,15 @@ static void make_stale(const char *path)
 static int lock_as(const char *wanted, const char *ending)
 {
     AUTO_FREE char *got = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     int fd = -1;
     assert_ok(identity_lock(wanted, &got, &fd, &err), &err);
     assert_true(str_ends(str_from(got), str_from(ending)));
     return fd;
 }
 
-static void a_work_dir_has_one_agent(void **state)
+static void a_work_dir_has_one_agent(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FREE char *work = fsx_path_join(dir.path, "work");
@@ -62,9 +59,8 @@ static void a_work_dir_has_one_agent(void **state)
     close(lock_as(work, "/work"));
 }
 
-static void a_killed_agent_of_this_host_is_replaced_immediately(void **state)
+static void a_killed_agent_of_this_host_is_replaced_immediately(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FREE char *owner = fsx_path_join(dir.path, "owner");
@@ -80,15 +76,14 @@ static void a_killed_agent_of_this_host_is_replaced_immediately(void **state)
     assert_int_equal(status, 0);
 }
 
-static void an_agent_of_another_host_counts_until_it_is_stale(void **state)
+static void an_agent_of_another_host_counts_until_it_is_stale(void **)
 {
-    UNUSED(state);
     static const char text[] = "another/1 1 1\n";
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FREE char *work = fsx_path_join(dir.path, "work");
     AUTO_FREE char *owner = fsx_path_join(work, "owner");
-    struct err err = { 0 };
+    struct err err = {};
     int fd = -1;
     assert_ok(fsx_mkdirs(work, 0700, &err), &err);
     assert_ok(fsx_write_atomic(owner, text, strlen(text), 0600, &err), &err);
@@ -100,14 +95,13 @@ static void an_agent_of_another_host_counts_until_it_is_stale(void **state)
     close(lock_as(work, "/work"));
 }
 
-static void a_cache_entry_has_one_maker_and_stays_while_used(void **state)
+static void a_cache_entry_has_one_maker_and_stays_while_used(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct cache_entry maker;
     struct cache_entry user;
-    struct err err = { 0 };
+    struct err err = {};
     uv_loop_t loop;
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_ok(cache_open(dir.path, "things", "a", &maker, &err), &err);

@@ -20,9 +20,8 @@ static void check(struct job_texts texts, const char *names, uint32_t len)
     nodes_fini(&nodes);
 }
 
-static void slurm_has_ranges(void **state)
+static void slurm_has_ranges(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *said, *names;
         uint32_t len;
@@ -52,22 +51,20 @@ static void slurm_has_ranges(void **state)
           2);
 }
 
-static void others_have_words(void **state)
+static void others_have_words(void **)
 {
-    UNUSED(state);
     check((struct job_texts){ .pbs_nodes = "b.x\nb.x\na.x\na.x\n", .pbs_task = "1" },
           "b.x,a.x", 2);
     check((struct job_texts){ .pbs_nodes = "b\na\n", .pbs_task = "3" }, NULL, 1);
     check((struct job_texts){ .lsf_hosts = "h1 4 h2 4 " }, "h1,h2", 2);
     check((struct job_texts){ .lsf_hosts = "h1 4" }, NULL, 1);
-    check((struct job_texts){ 0 }, NULL, 1);
+    check((struct job_texts){}, NULL, 1);
 }
 
-static void people_say_it_too(void **state)
+static void people_say_it_too(void **)
 {
-    UNUSED(state);
     struct nodes nodes;
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(nodes_find("a,n[1-2]", &nodes, &err), ERR_OK);
     assert_string_equal(nodes.names, "a,n1,n2");
     nodes_fini(&nodes);

@@ -36,7 +36,7 @@ static void on_readable(struct poll_source *source)
 
 static void chatty_open(struct bench *bench, struct chatty *chatty)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int ends[2];
     assert_int_equal(pipe(ends), 0);
     assert_int_equal(write(ends[1], "x", 1), 1);
@@ -48,7 +48,7 @@ static void chatty_open(struct bench *bench, struct chatty *chatty)
 
 static void bench_init(struct bench *bench)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(uv_loop_init(&bench->loop), 0);
     assert_ok(poller_create(&bench->loop, &bench->poller, &err), &err);
     for (size_t i = 0; i < SOURCES; i++) {
@@ -83,9 +83,8 @@ static void run_until_looked(struct bench *bench, const struct chatty *chatty)
     }
 }
 
-static void test_all_that_rest_are_looked_at_again(void **state)
+static void test_all_that_rest_are_looked_at_again(void **)
 {
-    UNUSED(state);
     struct bench bench;
     bench_init(&bench);
     uv_run(&bench.loop, UV_RUN_ONCE); /* all have something, and rest from now on */
@@ -98,9 +97,8 @@ static void test_all_that_rest_are_looked_at_again(void **state)
     bench_fini(&bench);
 }
 
-static void test_one_may_remove_others_that_rest(void **state)
+static void test_one_may_remove_others_that_rest(void **)
 {
-    UNUSED(state);
     struct bench bench;
     bench_init(&bench);
     bench.chatty[0].removes = &bench.chatty[1];

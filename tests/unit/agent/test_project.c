@@ -67,15 +67,13 @@ static void test_trials_write_in_copies_of_their_own(void **state)
     }
 }
 
-static bool has_given_enough(struct cluster *cluster, uint32_t trial)
+static bool has_given_enough(struct cluster *cluster, uint32_t)
 {
-    UNUSED(trial);
     return cluster->given >= cluster->give_max;
 }
 
-static bool has_part(struct cluster *cluster, uint32_t trial)
+static bool has_part(struct cluster *cluster, uint32_t)
 {
-    UNUSED(trial);
     AUTO_FREE char *path =
         mem_printf("%s/cache/projects/%s/package/%.2s/%s.part", cluster->dir.path,
                    cluster->project.hex, cluster->project.hex, cluster->project.hex);

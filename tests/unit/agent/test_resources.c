@@ -24,7 +24,7 @@ struct machine {
 static void put(struct machine *machine, const char *path, const char *text)
 {
     AUTO_FREE char *full = mem_printf("%s%s", machine->dir.path, path);
-    struct err err = { 0 };
+    struct err err = {};
     char *slash = strrchr(full, '/');
     *slash = '\0';
     assert_ok(fsx_mkdirs(full, 0700, &err), &err);
@@ -64,9 +64,8 @@ static void assert_found(const struct resources_found *found,
     assert_int_equal(found->memory_by, memory_by);
 }
 
-static void test_bare_machine(void **state)
+static void test_bare_machine(void **)
 {
-    UNUSED(state);
     struct machine machine;
     struct resources_found found;
     machine_init(&machine, "0-15");
@@ -81,9 +80,8 @@ static void test_bare_machine(void **state)
 
 /* docker run --cpus 2.5 -m 2g, hierarchies of version 1, no cgroup namespace: the group
  * is named as outside, and its own folder is mounted. */
-static void test_container_of_version_1(void **state)
+static void test_container_of_version_1(void **)
 {
-    UNUSED(state);
     struct machine machine;
     struct resources_found found;
     machine_init(&machine, "0-15");
@@ -105,9 +103,8 @@ static void test_container_of_version_1(void **state)
 }
 
 /* docker run --cpus 4 -m 1g, version 2 with a namespace: our group is the root. */
-static void test_container_of_version_2(void **state)
+static void test_container_of_version_2(void **)
 {
-    UNUSED(state);
     struct machine machine;
     struct resources_found found;
     machine_init(&machine, "0-15");
@@ -122,9 +119,8 @@ static void test_container_of_version_2(void **state)
 }
 
 /* The limit may be anybody's above us, as of a user's slice or a pod. */
-static void test_limits_of_groups_above(void **state)
+static void test_limits_of_groups_above(void **)
 {
-    UNUSED(state);
     struct machine machine;
     struct resources_found found;
     machine_init(&machine, "0-15");
@@ -145,9 +141,8 @@ static void test_limits_of_groups_above(void **state)
 }
 
 /* A cluster that does not bind tasks to what they were given. */
-static void test_slurm_allocation(void **state)
+static void test_slurm_allocation(void **)
 {
-    UNUSED(state);
     static const char *const batch[] = { "SLURM_CPUS_ON_NODE=6", "SLURM_GTIDS=0",
                                          "SLURM_MEM_PER_NODE=4096",
                                          "SLURM_JOB_GPUS=1,3", NULL };
@@ -179,9 +174,8 @@ static void test_slurm_allocation(void **state)
     tmpdir_fini(&machine.dir);
 }
 
-static void test_devices_of_the_machine(void **state)
+static void test_devices_of_the_machine(void **)
 {
-    UNUSED(state);
     static const char *const hidden[] = { "CUDA_VISIBLE_DEVICES=", NULL };
     static const char *const rocr[] = { "ROCR_VISIBLE_DEVICES=1",
                                         "CUDA_VISIBLE_DEVICES=0,1", NULL };
@@ -219,9 +213,8 @@ static void test_devices_of_the_machine(void **state)
 
 /* Only one of eight devices was given to this container or job: the driver lists all of
  * them, its library numbers what it can open from 0. */
-static void test_some_devices_only(void **state)
+static void test_some_devices_only(void **)
 {
-    UNUSED(state);
     static const char *const job[] = { "SLURM_JOB_GPUS=5,6", NULL };
     static const char *const step[] = { "SLURM_JOB_GPUS=5,6", "SLURM_STEP_GPUS=6",
                                         NULL };
@@ -286,9 +279,8 @@ static void put_nvidia_smi(struct machine *machine, const char *output)
     assert_int_equal(chmod(path, 0700), 0);
 }
 
-static void test_wsl(void **state)
+static void test_wsl(void **)
 {
-    UNUSED(state);
     static const char *const beyond[] = { "CUDA_VISIBLE_DEVICES=1,2,0", NULL };
     static const char *const by_bus[] = { "CUDA_VISIBLE_DEVICES=1",
                                           "CUDA_DEVICE_ORDER=PCI_BUS_ID", NULL };
@@ -311,9 +303,30 @@ static void test_wsl(void **state)
     tmpdir_fini(&machine.dir);
 }
 
-static void test_mig(void **state)
+static void test_the_drivers_list_decides(void **)
 {
-    UNUSED(state);
+    struct machine machine;
+    struct resources_found found;
+    machine_init(&machine, "0-15");
+    put_nvidia_smi(&machine, "GPU 1: RTX (UUID: GPU-bb)");
+    look(&machine, nullptr, &found);
+    assert_int_equal(found.gpus.len, 1);
+    assert_string_equal(found.gpus.names[0], "0");
+
+    put(&machine, "/proc/driver/nvidia/gpus/0000:17:00.0/information", "");
+    put(&machine, "/proc/driver/nvidia/gpus/0000:65:00.0/information", "");
+    static const char *const none[] = { nullptr };
+    resources_find(&(struct resources_system){ .root = machine.dir.path,
+                                               .environ = none,
+                                               .asks_driver = true },
+                   &found);
+    assert_int_equal(found.gpus.len, 1);
+    assert_string_equal(found.gpus.names[0], "GPU-bb");
+    tmpdir_fini(&machine.dir);
+}
+
+static void test_mig(void **)
+{
     struct machine machine;
     struct resources_found found;
     machine_init(&machine, "0-15");
@@ -331,9 +344,8 @@ static void test_mig(void **state)
     tmpdir_fini(&machine.dir);
 }
 
-static void test_jobs_of_other_batch_systems(void **state)
+static void test_jobs_of_other_batch_systems(void **)
 {
-    UNUSED(state);
     struct machine machine;
     struct resources_found found;
     machine_init(&machine, "0-15");
@@ -374,12 +386,11 @@ static void test_jobs_of_other_batch_systems(void **state)
     tmpdir_fini(&machine.dir);
 }
 
-static void test_options_win_and_all_is_told(void **state)
+static void test_options_win_and_all_is_told(void **)
 {
-    UNUSED(state);
     struct machine machine;
     struct resources_found found;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(4096);
     machine_init(&machine, "0");
     look(&machine, NULL, &found);
@@ -404,9 +415,8 @@ static void test_options_win_and_all_is_told(void **state)
 }
 
 /* The one the tests run on. */
-static void test_this_machine(void **state)
+static void test_this_machine(void **)
 {
-    UNUSED(state);
     struct resources_system here = { .root = NULL };
     struct resources_found found;
     resources_find(&here, &found);
@@ -414,9 +424,8 @@ static void test_this_machine(void **state)
     assert_true(found.memory_bytes > 0);
 }
 
-static void test_jobs_divide_a_host(void **state)
+static void test_jobs_divide_a_host(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *share;
         uint32_t cpus, gib, first_gpu, gpus;
@@ -449,6 +458,7 @@ int main(void)
         TEST(test_some_devices_only),
         TEST(test_wsl),
         TEST(test_mig),
+        TEST(test_the_drivers_list_decides),
         TEST(test_jobs_of_other_batch_systems),
         TEST(test_options_win_and_all_is_told),
         TEST(test_this_machine),

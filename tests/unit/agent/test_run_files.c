@@ -22,10 +22,9 @@ assert_list(const struct run_files *files, const char *folder, const char *want)
     assert_string_equal(text, want);
 }
 
-static void folders_are_listed_level_by_level(void **state)
+static void folders_are_listed_level_by_level(void **)
 {
     struct run_files *files = run_files_create();
-    UNUSED(state);
     put(files, "r", "b", 2);
     put(files, "r", "a/x", 3);
     put(files, "r", "a/y/z", 4);
@@ -43,10 +42,9 @@ static void folders_are_listed_level_by_level(void **state)
     run_files_destroy(files);
 }
 
-static void the_last_file_of_a_name_counts(void **state)
+static void the_last_file_of_a_name_counts(void **)
 {
     struct run_files *files = run_files_create();
-    UNUSED(state);
     put(files, "r", "a", 1);
     put(files, "r", "a", 2);
     assert_int_equal(run_files_find(files, "r", "a")->size, 2);
@@ -55,10 +53,9 @@ static void the_last_file_of_a_name_counts(void **state)
     run_files_destroy(files);
 }
 
-static void folders_go_with_what_is_below(void **state)
+static void folders_go_with_what_is_below(void **)
 {
     struct run_files *files = run_files_create();
-    UNUSED(state);
     put(files, "r", "a/x", 1);
     put(files, "r", "a/y/z", 1);
     put(files, "r", "ab", 1);

@@ -15,7 +15,7 @@
 
 static enum err_code pack(struct tmpdir *dir, uint64_t room)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct save_archive archive = { .snapshot = tmpdir_path(dir, "from"),
                                     .checkpoint_dir = ORIGIN,
                                     .path = tmpdir_path(dir, "tar") };
@@ -35,7 +35,7 @@ static bool unpack_finds_stale_paths(struct tmpdir *dir,
                                      const char *checkpoint_dir,
                                      enum err_code expected)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct save_archive archive = { .snapshot = tmpdir_path(dir, "to"),
                                     .checkpoint_dir = checkpoint_dir,
                                     .path = tmpdir_path(dir, "tar") };
@@ -45,9 +45,8 @@ static bool unpack_finds_stale_paths(struct tmpdir *dir,
     return archive.has_stale_paths;
 }
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
-    UNUSED(state);
     static const struct timespec times[] = { { 1, 0 }, { 1700000000, 123456789 } };
     AUTO_FREE char *odd = mem_printf("sub/ a\n\xff\\%0150d", 0);
     const char *names[] = { odd, "sub/empty", "sub", "link" };
@@ -77,9 +76,8 @@ static void test_round_trip(void **state)
     assert_string_equal(text, "../nowhere");
 }
 
-static void test_stale_paths(void **state)
+static void test_stale_paths(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *name, *checkpoint_dir;
         int offset;
@@ -98,9 +96,8 @@ static void test_stale_paths(void **state)
     }
 }
 
-static void test_a_truncated_archive_leaves_nothing(void **state)
+static void test_a_truncated_archive_leaves_nothing(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct stat status;
     begin(&dir, "last.pt", "weights");
@@ -116,9 +113,8 @@ static void test_a_truncated_archive_leaves_nothing(void **state)
     }
 }
 
-static void test_nothing_is_written_outside(void **state)
+static void test_nothing_is_written_outside(void **)
 {
-    UNUSED(state);
     static const char end[2 * TAR_BLOCK];
     AUTO_TMPDIR struct tmpdir dir;
     AUTO_STRBUF struct strbuf tar = STRBUF_INIT(4096);

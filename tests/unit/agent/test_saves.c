@@ -2,7 +2,7 @@
 /* test_saves.c – which file is the checkpoint, when a save is complete, and what
  * undoing one changes. tests/sim/saves/ tests the engine as a whole. */
 #include "agent/files/trial_manifest.h"
-#include "agent/saves/engine/saves.h"
+#include "agent/saves/engine/internal.h"
 
 #include <stdlib.h>
 
@@ -66,9 +66,8 @@ static const struct {
     { "last.pt@1!", "last.pt", "last.pt" },
 };
 
-static void test_latest_checkpoint(void **state)
+static void test_latest_checkpoint(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(latest_rows); i++) {
         AUTO_MANIFEST struct trial_manifest manifest = files_of(latest_rows[i].files);
         const struct trial_file *latest =
@@ -78,9 +77,8 @@ static void test_latest_checkpoint(void **state)
     }
 }
 
-static void test_logs(void **state)
+static void test_logs(void **)
 {
-    UNUSED(state);
     assert_true(path_is_log("checkpoints/events.out.tfevents.1700000000.node.1.0"));
     assert_true(path_is_log("wandb/run-1/files/wandb-summary.json"));
     assert_true(path_is_log("out/train_log.txt"));
@@ -105,9 +103,8 @@ static bool is_due(struct save_watch *watch, const char *words, uint64_t size)
     return due;
 }
 
-static void test_snapshot_waits_for_a_pause(void **state)
+static void test_snapshot_waits_for_a_pause(void **)
 {
-    UNUSED(state);
     CLEANUP(watch_fini) struct save_watch watch = { .saved = 0 };
     for (uint64_t i = 1; i < 1000; i++) { /* a save of several minutes */
         assert_false(is_due(&watch, "state.bin@1!", i * MIB));
@@ -117,9 +114,8 @@ static void test_snapshot_waits_for_a_pause(void **state)
     assert_false(is_due(&watch, "state.bin@2", 0));
 }
 
-static void test_constant_writing_gets_snapshots(void **state)
+static void test_constant_writing_gets_snapshots(void **)
 {
-    UNUSED(state);
     CLEANUP(watch_fini) struct save_watch watch = { .saved = 0 };
     for (int polls = 1; polls <= 6; polls++) {
         AUTO_FREE char *words = mem_printf("last.pt@%d", polls);
@@ -127,9 +123,8 @@ static void test_constant_writing_gets_snapshots(void **state)
     }
 }
 
-static void test_busy_log_is_no_save(void **state)
+static void test_busy_log_is_no_save(void **)
 {
-    UNUSED(state);
     CLEANUP(watch_fini) struct save_watch watch = { .saved = 0 };
     uint64_t polls = 1;
     while (polls < 100 && !is_due(&watch, "results.txt@1!", polls * 250000)) {
@@ -138,9 +133,8 @@ static void test_busy_log_is_no_save(void **state)
     assert_int_equal(polls, 42); /* 10 s, and a second for each megabyte */
 }
 
-static void test_buffer_delays_no_snapshot(void **state)
+static void test_buffer_delays_no_snapshot(void **)
 {
-    UNUSED(state);
     CLEANUP(watch_fini) struct save_watch watch = { .saved = 0 };
     assert_false(is_due(&watch, "history.h5@1!", MIB));
     assert_false(is_due(&watch, "history.h5@1! last.pt@2!", MIB));
@@ -149,9 +143,8 @@ static void test_buffer_delays_no_snapshot(void **state)
     assert_false(is_due(&watch, "history.h5@4! last.pt@3", MIB));
 }
 
-static void test_snapshot_waits_for_all_shards(void **state)
+static void test_snapshot_waits_for_all_shards(void **)
 {
-    UNUSED(state);
     CLEANUP(watch_fini) struct save_watch watch = { .saved = 0 };
     assert_false(is_due(&watch, "a.pt@1! b.pt@1!", MIB));
     for (int i = 0; i < 10; i++) {
@@ -181,22 +174,34 @@ static const struct {
     { "o.d/a.pt@1", "o.d@2 b.pt@3!", "o.d@2" },
 };
 
-static void test_rollback(void **state)
+static void test_rollback(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(rollback_rows); i++) {
         AUTO_MANIFEST struct trial_manifest base = files_of(rollback_rows[i].base);
         AUTO_MANIFEST struct trial_manifest live = files_of(rollback_rows[i].live);
-        CLEANUP(rollback_fini) struct rollback rollback = { 0 };
+        CLEANUP(rollback_fini) struct rollback rollback = {};
         rollback_plan(base.files, (struct listing){ live.files, false },
                       find_cut(base.files, live.files, false), &rollback);
         expect_files(rollback.result, rollback_rows[i].result);
     }
 }
 
-static void test_fallback_omits_the_cut_save(void **state)
+/* Other open files are logs when a program is stopped between two saves. */
+static void test_stop_undoes_an_emptied_file(void **)
 {
-    UNUSED(state);
+    AUTO_MANIFEST struct trial_manifest base = files_of("state.json@1");
+    AUTO_MANIFEST struct trial_manifest live = files_of("state.json@2!");
+    AUTO_MANIFEST struct trial_manifest saved = files_of("state.json@2! last.pt@3");
+    ASSERT(base.files.ptr != nullptr);
+    base.files.ptr[0]->size = 10;
+    assert_int_equal(find_cut(base.files, live.files, true).scope, ROLLBACK_SAVE);
+    assert_int_equal(find_cut(base.files, saved.files, true).scope, ROLLBACK_NOTHING);
+    live.files.ptr[0]->size = 5;
+    assert_int_equal(find_cut(base.files, live.files, true).scope, ROLLBACK_NOTHING);
+}
+
+static void test_fallback_omits_the_cut_save(void **)
+{
     AUTO_MANIFEST struct trial_manifest given = files_of(
         "o o/c-1 o/c-1/s o/c-1/s/b.pt@1 o/c-2 o/c-2/a.pt@2 o/c-2/s o/c-2/s/b.pt@3! "
         "o/h.h5@3! o/x.log@3!");
@@ -218,9 +223,8 @@ static const struct {
     { "....SR", false }, /* a report that was read late */
 };
 
-static void test_step_is_finished_by_its_report(void **state)
+static void test_step_is_finished_by_its_report(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(step_rows); i++) {
         struct step_watch watch = { .reports = 0 };
         struct save_watch now = { .saved = 0 };
@@ -236,9 +240,8 @@ static void test_step_is_finished_by_its_report(void **state)
     }
 }
 
-static void test_skipped_step(void **state)
+static void test_skipped_step(void **)
 {
-    UNUSED(state);
     struct first_report report = { .step = 5, .gap_step = 5, .has_step = true };
     assert_true(first_report_skips_a_step(report));
     report = (struct first_report){ 4, 5, true, true, .early_saves = 1 };
@@ -258,9 +261,8 @@ stop_at(struct stop_watch *watch, uint64_t bytes, bool has_model, int64_t elapse
         watch, (struct stop_sample){ { bytes, has_model }, .elapsed_ms = elapsed_ms });
 }
 
-static void test_stop_waits_for_saves_only(void **state)
+static void test_stop_waits_for_saves_only(void **)
 {
-    UNUSED(state);
     struct stop_watch watch = { .bytes = 0 };
     assert_int_equal(stop_at(&watch, 4096, false, 20), STOP_TERMINATES);
     assert_int_equal(stop_at(&watch, MIB, false, 20), STOP_WAITS);
@@ -270,15 +272,40 @@ static void test_stop_waits_for_saves_only(void **state)
     assert_int_equal(stop_watch_step(&watch, late), STOP_CUTS_SAVE);
 }
 
-static void test_stop_waits_for_the_signalled_save(void **state)
+static void test_stop_waits_for_the_signalled_save(void **)
 {
-    UNUSED(state);
     struct stop_watch watch = { .grace_ms = 1000, .has_signal = true };
     assert_int_equal(stop_at(&watch, 0, false, 20), STOP_SIGNALS);
     assert_int_equal(stop_at(&watch, 0, false, 900), STOP_WAITS);
     assert_int_equal(stop_at(&watch, MIB, true, 900), STOP_WAITS);
     assert_int_equal(stop_at(&watch, 0, false, 20), STOP_WAITS);
     assert_int_equal(stop_at(&watch, 0, false, 60), STOP_TERMINATES);
+}
+
+static void test_first_unsaved_step(void **)
+{
+    static const struct {
+        const char *files;
+        int64_t step;
+    } rows[] = {
+        { "last.ckpt@41", 0 },
+        { "best.ckpt@21 metrics.csv@41", 7 },
+        { "best.ckpt@21 last.ckpt@41", 0 },
+        { "epoch_3.ckpt@31 epoch_4.ckpt@41!", 8 },
+        { "given.ckpt@1", 5 },
+        { "last.ckpt@25", 0 }, /* between two reports */
+        { "state.json@21", 0 },
+    };
+    struct timed_report all[] = {
+        { 5, 10000, 4 }, { 6, 20000, 1 }, { 7, 30000, 2 }, { 8, 40000, 3 }
+    };
+    const report_list reports = { .ptr = all, .len = ARRAY_LEN(all) };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        AUTO_MANIFEST struct trial_manifest manifest = files_of(rows[i].files);
+        assert_int_equal(
+            first_unsaved_step(manifest.files, reports, 2000, (struct save_lead){}),
+            rows[i].step);
+    }
 }
 
 int main(void)
@@ -293,9 +320,11 @@ int main(void)
         TEST(test_buffer_delays_no_snapshot),
         TEST(test_snapshot_waits_for_all_shards),
         TEST(test_rollback),
+        TEST(test_stop_undoes_an_emptied_file),
         TEST(test_fallback_omits_the_cut_save),
         TEST(test_stop_waits_for_the_signalled_save),
         TEST(test_skipped_step),
+        TEST(test_first_unsaved_step),
         TEST(test_stop_waits_for_saves_only),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,7 +9,7 @@
 
 static void add_secret(struct secret_mask *mask, const char *value)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(secret_mask_add(mask, "NAME", value, &err), &err);
 }
 
@@ -35,9 +35,8 @@ static void expect_masked(const char *const *values, const char *text, const cha
     secret_mask_fini(&mask);
 }
 
-static void test_any_split(void **state)
+static void test_any_split(void **)
 {
-    UNUSED(state);
     const char *const one[] = { "hf_abcdef", NULL };
     expect_masked(one, "a hf_hf_abcdef b\nhf_abcdefhf_abcdef", "a hf_*** b\n******");
     expect_masked(one, "ends like one: hf_abc", "ends like one: hf_abc");
@@ -46,9 +45,8 @@ static void test_any_split(void **state)
                   "<***> *** ***-lo");
 }
 
-static void test_other_forms(void **state)
+static void test_other_forms(void **)
 {
-    UNUSED(state);
     const char *const quoted[] = { "pass/\"word\"\n", NULL };
     expect_masked(quoted, "pass/\"word\" pass/\\\"word\\\" pass%2F%22word%22",
                   "*** *** ***");
@@ -60,9 +58,8 @@ static void test_other_forms(void **state)
                   "***|***\r\n***");
 }
 
-static void test_unusable_values(void **state)
+static void test_unusable_values(void **)
 {
-    UNUSED(state);
     struct secret_mask mask = { .starts = { false } };
     assert_code(secret_mask_add(&mask, "PIN", "1234", NULL), ERR_INVALID);
     assert_code(secret_mask_add(&mask, "PIN", "12345678", NULL), ERR_INVALID);

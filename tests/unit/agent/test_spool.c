@@ -42,7 +42,7 @@ on_found(void *ctx, uint64_t id, const struct spool_meta *meta, size_t bytes)
 
 static void open_again(struct fixture *f)
 {
-    struct err err = { 0 };
+    struct err err = {};
     spool_close(f->spool);
     vec_reset(&f->found.items);
     assert_ok(spool_open(f->path, on_found, &f->found, &f->spool, &f->torn, &err),
@@ -79,7 +79,7 @@ static void put(struct fixture *f, uint64_t id, const char *text, size_t len)
                                .last_seq = id + 4,
                                .has_ended = id % 2 == 0 };
     memset(meta.run_id.hex, 'a', 32);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(spool_append(f->spool, id, &meta, text, len, &err), &err);
 }
 
@@ -87,7 +87,7 @@ static void expect(struct fixture *f, uint64_t id, const char *text)
 {
     uint8_t *data = NULL;
     size_t len = 0;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(spool_read(f->spool, id, &data, &len, &err), &err);
     assert_int_equal(len, strlen(text));
     assert_memory_equal(data, text, len);
@@ -243,7 +243,7 @@ static void test_what_cannot_be_written_is_kept_in_memory(void **state)
     open_again(f);
     setrlimit(RLIMIT_FSIZE, &limit);
     struct spool_meta meta = { .key = { 1, 2, 3 }, .first_seq = 1, .last_seq = 1 };
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = spool_append(f->spool, 2, &meta, "in memory", 9, &err);
     setrlimit(RLIMIT_FSIZE, &before);
     assert_int_not_equal(code, ERR_OK);
@@ -268,7 +268,7 @@ static void test_what_was_kept_in_memory_is_written_first(void **state)
     signal(SIGXFSZ, SIG_IGN);
     setrlimit(RLIMIT_FSIZE, &limit);
     struct spool_meta meta = { .key = { 1, 2, 3 }, .first_seq = 1, .last_seq = 1 };
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_not_equal(spool_append(f->spool, 1, &meta, "one", 3, &err), ERR_OK);
     assert_int_not_equal(spool_append(f->spool, 2, &meta, "two", 3, &err), ERR_OK);
     assert_int_not_equal(spool_append(f->spool, 3, &meta, "three", 5, &err), ERR_OK);

@@ -66,9 +66,8 @@ static void enter(const struct job *job, bool in)
     }
 }
 
-static void tasks(void **state)
+static void tasks(void **)
 {
-    UNUSED(state);
     char host[256] = "";
     assert_int_equal(gethostname(host, sizeof host - 1), 0);
     host[strcspn(host, ".")] = '\0';

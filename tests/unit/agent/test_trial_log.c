@@ -25,9 +25,8 @@ static void check_read(const struct trial_log *log, const char *text)
     }
 }
 
-static void test_short_log_needs_no_file(void **state)
+static void test_short_log_needs_no_file(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct trial_log log;
     tmpdir_init(&dir);
@@ -41,9 +40,8 @@ static void test_short_log_needs_no_file(void **state)
     assert_int_not_equal(access(tmpdir_path(&dir, "log"), F_OK), 0);
 }
 
-static void test_long_log_goes_on_in_a_file(void **state)
+static void test_long_log_goes_on_in_a_file(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct trial_log log;
     struct strbuf text = STRBUF_INIT(60000);
@@ -64,9 +62,8 @@ static void test_long_log_goes_on_in_a_file(void **state)
     strbuf_fini(&text);
 }
 
-static void test_large_first_piece(void **state)
+static void test_large_first_piece(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct trial_log log;
     tmpdir_init(&dir);
@@ -78,9 +75,8 @@ static void test_large_first_piece(void **state)
     trial_log_fini(&log);
 }
 
-static void test_kept_bytes_outlive_the_process(void **state)
+static void test_kept_bytes_outlive_the_process(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct trial_log log;
     tmpdir_init(&dir);
@@ -98,9 +94,8 @@ static void test_kept_bytes_outlive_the_process(void **state)
     assert_int_equal(access(tmpdir_path(&dir, "other"), F_OK), 0);
 }
 
-static void test_folder_that_is_gone(void **state)
+static void test_folder_that_is_gone(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct trial_log log;
     tmpdir_init(&dir);

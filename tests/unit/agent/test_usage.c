@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_usage.c – what others say about the machine and its GPUs. */
-#include "agent/machine/gpu_watch.h"
+#include "agent/gpu/gpu_watch.h"
 #include "agent/machine/node_usage.h"
 #include "agent/process/streams.h"
 #include "tests/lib/test.h"
 
 #include <math.h>
 
-static void test_ticks_of_all_cpus(void **state)
+static void test_ticks_of_all_cpus(void **)
 {
-    UNUSED(state);
     struct node_ticks ticks;
     assert_true(
         node_ticks_parse("cpu  100 5 50 1000 30 0 7 3 90 0\ncpu0 1 2\n", &ticks));
@@ -23,38 +22,58 @@ static void test_ticks_of_all_cpus(void **state)
     }
 }
 
-static void test_lines_of_nvidia_smi(void **state)
+#define GIB ((uint64_t)1 << 30)
+
+static void test_card_that_uses_the_hosts_memory(void **)
 {
-    UNUSED(state);
-    struct gpu_sample sample = { 0 };
-    const struct gpu_device *device = &sample.devices[0];
+    struct gpu_sample sample = {};
     gpu_sample_parse(&sample,
-                     STR_LIT("1, GPU-5f8c2d4e-1234, 87, 10240, 40960, 250.12\r"));
+                     STR_LIT("0, GPU-a, 96, [N/A], [N/A], 40.1, Default\n"
+                             "GPU-a, 7, 100000\nGPU-a, 8, 10000\n"),
+                     120 * GIB);
+    assert_near(sample.devices[0].total_mib, 120 * 1024, 0);
+    double others = gpu_others_mib(&sample, sample.devices, GPU_TRIALS_NONE, 0);
+    assert_near(others, 110000, 0);
+    assert_true(gpu_is_busy(sample.devices, others));
+    vec_fini(&sample.processes);
+}
+
+static void test_lines_of_nvidia_smi(void **)
+{
+    struct gpu_sample sample = {};
+    const struct gpu_device *device = &sample.devices[0];
+    gpu_sample_parse(
+        &sample, STR_LIT("1, GPU-5f8c2d4e-1234, 87, 10240, 40960, 250.12, Default\r"),
+        0);
     assert_string_equal(device->index, "1");
     assert_string_equal(device->uuid, "GPU-5f8c2d4e-1234");
     assert_ptr_equal(gpu_sample_find(&sample, "GPU-5f8c"), device);
     assert_near(device->busy_percent, 87, 0);
     assert_near(device->total_mib, 40960, 0);
     assert_near(device->power_w, 250.12, 0);
-    gpu_sample_parse(&sample, STR_LIT("0, GPU-a, [Not Supported], 12, 100, [N/A]"));
+    assert_false(device->is_exclusive);
+    gpu_sample_parse(
+        &sample,
+        STR_LIT("0, GPU-a, [Not Supported], 12, 100, [N/A], Exclusive_Process"), GIB);
+    assert_true(device->is_exclusive);
+    assert_near(device->total_mib, 100, 0);
     assert_true(isnan(device->busy_percent));
     assert_near(device->used_mib, 12, 0);
     static const char *const bad[] = {
         "",
         "No devices were found",
-        "0, GPU-a, 1, 2, 3",
-        "0, GPU-a, 1, 2, 3, 4, 5",
-        ", GPU-a, 1, 2, 3, 4",
+        "0, GPU-a, 1, 2, 3, 4",
+        "0, GPU-a, 1, 2, 3, 4, Default, 6",
+        ", GPU-a, 1, 2, 3, 4, Default",
     };
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
-        gpu_sample_parse(&sample, str_from(bad[i]));
+        gpu_sample_parse(&sample, str_from(bad[i]), 0);
         assert_int_equal(sample.len, 0);
     }
 }
 
-static void test_memory_of_other_programs(void **state)
+static void test_memory_of_other_programs(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *used, *processes; /* process 7 is our trial */
         double previous, ours, others;
@@ -79,12 +98,12 @@ static void test_memory_of_other_programs(void **state)
         { "9000", "GPU-a, 7, [N/A]", 300, 0, 300, GPU_TRIALS_UNLISTED, false },
         { "9000", "", 5000, 0, 5000, GPU_TRIALS_UNLISTED, true },
     };
-    struct gpu_sample sample = { 0 };
+    struct gpu_sample sample = {};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        AUTO_FREE char *text =
-            mem_printf("0, GPU-a, 0, %s, 24000, 70\n1, GPU-b, 0, 0, 24000, 70\n%s",
-                       rows[i].used, rows[i].processes);
-        gpu_sample_parse(&sample, str_from(text));
+        AUTO_FREE char *text = mem_printf("0, GPU-a, 0, %s, 24000, 70, Default\n"
+                                          "1, GPU-b, 0, 0, 24000, 70, Default\n%s",
+                                          rows[i].used, rows[i].processes);
+        gpu_sample_parse(&sample, str_from(text), 0);
         for (size_t k = 0; k < sample.processes.len; k++) {
             sample.processes.ptr[k].trial = sample.processes.ptr[k].pid == 7;
         }
@@ -101,9 +120,8 @@ static void test_memory_of_other_programs(void **state)
 #define TORCH_ERROR                                                                    \
     "torch.OutOfMemoryError: CUDA out of memory. Tried to allocate 2 GiB\n"
 
-static void test_out_of_memory_errors(void **state)
+static void test_out_of_memory_errors(void **)
 {
-    UNUSED(state);
     static const struct {
         bool expected;
         const char *output;
@@ -115,6 +133,15 @@ static void test_out_of_memory_errors(void **state)
         { true, "RESOURCE_EXHAUSTED: Out of memory while trying to allocate 9 bytes." },
         { true, "[rank1]: " TORCH_ERROR TRACEBACK "errors.ChildFailedError:\n====\n" },
         { true, TORCH_ERROR "During handling of the above exception\n" TRACEBACK },
+        { true, "XGBoostError: Memory allocation error on worker 0: std::bad_alloc" },
+        { true, "cupy.cuda.memory.OutOfMemoryError: Out of memory allocating 9 bytes" },
+        { true, "RuntimeError: Triton Error [CUDA]: out of memory" },
+        { true,
+          "ValueError: Free memory on device cuda:0 (1/31 GiB) on startup is less "
+          "than desired GPU memory utilization (0.9, 28 GiB).\n" TRACEBACK
+          "RuntimeError: Engine core initialization failed. See root cause above." },
+        { true, "ValueError: No available memory for the cache blocks. Try increasing "
+                "`gpu_memory_utilization` when initializing the engine." },
         { false, "" },
         { false, "OOM when allocating tensor with shape[9] by allocator cpu\n" },
         { false, "RuntimeError: CUDA error: uncorrectable ECC error encountered\n" },
@@ -133,6 +160,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_ticks_of_all_cpus),
         TEST(test_lines_of_nvidia_smi),
+        TEST(test_card_that_uses_the_hosts_memory),
         TEST(test_memory_of_other_programs),
         TEST(test_out_of_memory_errors),
     };

@@ -38,7 +38,7 @@ struct fixture {
 static int setup(void **state)
 {
     struct fixture *f = mem_alloc(sizeof *f);
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&f->dir);
     assert_int_equal(mkdir(tmpdir_path(&f->dir, "from"), 0755), 0);
     assert_int_equal(mkdir(tmpdir_path(&f->dir, "from/lib"), 0755), 0);
@@ -82,7 +82,7 @@ static enum err_code make(struct fixture *f, struct work_copy *copy, struct err 
 
 static struct work_copy *take_made(struct fixture *f)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct work_copy *copy = work_copy_take(f->copies, 1);
     assert_ok(work_copy_is_made(copy) ? ERR_OK : make(f, copy, &err), &err);
     return copy;
@@ -97,7 +97,7 @@ static void release(struct fixture *f, struct work_copy *copy)
 /* Which changes nothing. */
 static void read_data(const char *file)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(100);
     assert_ok(fsx_read_file(file, &text, &err), &err);
     assert_string_equal(strbuf_cstr(&text), "12345");
@@ -183,7 +183,7 @@ static void test_changes_are_undone(void **state)
 static void describe_changes(struct work_copy *copy, struct strbuf *out)
 {
     CLEANUP(trial_manifest_fini) struct trial_manifest manifest = { .workdir = NULL };
-    VEC(char *) lines = { 0 };
+    VEC(char *) lines = {};
     work_copy_list_changes(copy, &manifest);
     for (size_t i = 0; i < manifest.files.len; i++) {
         const struct trial_file *file = manifest.files.ptr[i];
@@ -313,7 +313,7 @@ static void test_close_while_a_copy_is_in_use(void **state)
 static void test_copy_that_cannot_be_made(void **state)
 {
     struct fixture *f = *state;
-    struct err err = { 0 };
+    struct err err = {};
     shell(tmpdir_path(&f->dir, "."), "mv from moved");
     struct work_copy *copy = work_copy_take(f->copies, 1);
     assert_int_equal(make(f, copy, &err), ERR_NOTFOUND);

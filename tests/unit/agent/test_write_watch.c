@@ -41,18 +41,17 @@ static void write_files(struct tmpdir *dir, struct str writes, time_t now)
     }
 }
 
-static void test_cases(void **state)
+static void test_cases(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_TMPDIR struct tmpdir dir;
         tmpdir_init(&dir);
         assert_int_equal(mkdir(tmpdir_path(&dir, SWEEP_ID), 0700), 0);
         AUTO_STRBUF struct strbuf reported = STRBUF_INIT(1024);
-        struct map_u64 watches = { 0 };
+        struct map_u64 watches = {};
         struct write_watch *watch = write_watch_of(&watches, 1);
         for (time_t k = 0; k < TRIALS; k++) {
-            CLEANUP(trial_writes_fini) struct trial_writes writes = { 0 };
+            CLEANUP(trial_writes_fini) struct trial_writes writes = {};
             write_watch_trial_started(watch, (struct timespec){ 100 + k, 0 });
             write_files(&dir, str_from(cases[i].writes[k]), 100 + k);
             if (write_watch_trial_finished(watch, &writes)) {

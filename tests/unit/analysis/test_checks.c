@@ -100,9 +100,8 @@ static const struct echo_case echo_cases[] = {
 };
 /* clang-format on */
 
-static void judges_echoes(void **state)
+static void judges_echoes(void **)
 {
-    UNUSED(state);
     size_t wrong = 0;
     for (size_t i = 0; i < ARRAY_LEN(echo_cases); i++) {
         const struct echo_case *c = &echo_cases[i];
@@ -177,9 +176,8 @@ static const struct {
     /* clang-format on */
 };
 
-static void suggests_tested_patterns(void **state)
+static void suggests_tested_patterns(void **)
 {
-    UNUSED(state);
     size_t wrong = 0;
     for (size_t i = 0; i < ARRAY_LEN(pattern_cases); i++) {
         AUTO_JSON json_t *result = metric_advice(
@@ -200,9 +198,8 @@ static void suggests_tested_patterns(void **state)
 }
 
 /* Splices of the cases above, with random bytes, must not crash either reader. */
-static void survives_any_output(void **state)
+static void survives_any_output(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(1, 0, STR_LIT("checks"), RNG_STARTUP);
     AUTO_JSON json_t *given = json_real(0.037);
     for (int round = 0; round < 2000; round++) {
@@ -254,9 +251,8 @@ static char *warning_for(struct grid grid)
     return identical_warning(trials, "m", grid.final);
 }
 
-static void warns_of_identical_results(void **state)
+static void warns_of_identical_results(void **)
 {
-    UNUSED(state);
     static const struct {
         struct grid grid;
         const char *warning;

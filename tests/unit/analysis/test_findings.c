@@ -48,11 +48,10 @@ static void sweep_init(struct sweep *sweep, uint64_t seed, double optimum, doubl
                                      .x = sweep->x };
 }
 
-static void noise_is_estimated(void **state)
+static void noise_is_estimated(void **)
 {
     const struct run_noise no_repeats = { .freedom = 0 };
     struct sweep sweep;
-    UNUSED(state);
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sweep_init(&sweep, seed, 0.4, 0.02);
         struct noise noise = noise_find(&sweep.trials, sweep.best, &no_repeats);
@@ -65,10 +64,9 @@ static void noise_is_estimated(void **state)
     }
 }
 
-static void only_real_bounds_count(void **state)
+static void only_real_bounds_count(void **)
 {
     struct sweep sweep;
-    UNUSED(state);
     for (uint64_t seed = 0; seed / 2 < SEEDS; seed++) {
         bool outside = seed % 2 == 0;
         sweep_init(&sweep, seed, outside ? 1.3 : 0.4, seed < SEEDS ? 0 : 0.01);
@@ -82,12 +80,11 @@ static void only_real_bounds_count(void **state)
     }
 }
 
-static void ranges_hold_the_optimum(void **state)
+static void ranges_hold_the_optimum(void **)
 {
     struct sweep sweep;
     struct range ranges[DIMS];
     size_t flat = 0;
-    UNUSED(state);
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sweep_init(&sweep, seed, 0.2, seed % 2 == 0 ? 0 : 0.01);
         ranges_find(&sweep.trials, sweep.best, NULL, ranges);
@@ -104,11 +101,10 @@ static void ranges_hold_the_optimum(void **state)
 
 /* Trials with a low c start slowly and are stopped, with forecasts that are too poor.
  */
-static void early_effects_do_not_count(void **state)
+static void early_effects_do_not_count(void **)
 {
     struct sweep sweep;
     struct range ranges[DIMS];
-    UNUSED(state);
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sweep_init(&sweep, seed, 0.4, 0);
         for (size_t i = 0; i < TRIALS / 2; i++) {
@@ -128,7 +124,7 @@ static void early_effects_do_not_count(void **state)
     }
 }
 
-static void widening_respects_limits(void **state)
+static void widening_respects_limits(void **)
 {
     static const struct {
         const char *param;
@@ -148,7 +144,6 @@ static void widening_respects_limits(void **state)
         { "  batch: [64, 16, 32]\n", 8, 128 },
         { "  depth: [2, 4, 6]\n", 1, 8 },
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct sweep_spec *AUTO_SWEEP_SPEC spec = spec_rig_space(cases[i].param, "");
         double lower = limits_widened(spec->space->params, SIDE_LOWER);

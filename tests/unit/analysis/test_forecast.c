@@ -38,9 +38,8 @@ static double infinite(uint32_t i, struct rng *rng)
     return i > 2 ? HUGE_VAL : rng_uniform(rng);
 }
 
-static void searches_are_told_apart(void **state)
+static void searches_are_told_apart(void **)
 {
-    UNUSED(state);
     assert_true(of(learning, 200).chance > 0.7);
     assert_true(of(standing, 200).chance < 0.2);
     assert_true(isnan(of(learning, FORECAST_FROM - 1).chance));
@@ -48,9 +47,8 @@ static void searches_are_told_apart(void **state)
 }
 
 /* Values of random search: the range holds as often as it says, or more. */
-static void range_holds(void **state)
+static void range_holds(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(5, 0, STR_LIT("forecast"), RNG_TEST);
     int held = 0;
     int better = 0;
@@ -78,9 +76,8 @@ static void range_holds(void **state)
     assert_true(fabs(better - chance) < 400 * 0.2);
 }
 
-static void first_of_equals_counts(void **state)
+static void first_of_equals_counts(void **)
 {
-    UNUSED(state);
     struct forecast_basis basis = { .done = 0 };
     for (int i = 0; i < 50; i++) {
         forecast_add(&basis, i % 5 == 4 ? (double)NAN : i % 5);

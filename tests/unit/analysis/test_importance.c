@@ -67,7 +67,7 @@ static void test_truth(void **state)
 {
     (void)state;
     AUTO_JSON json_t *golden = golden_load();
-    numbers errors = { 0 };
+    numbers errors = {};
     size_t i = 0;
     json_t *from = NULL;
     json_array_foreach(json_object_get(golden, "sets"), i, from)

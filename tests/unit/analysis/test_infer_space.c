@@ -7,6 +7,7 @@
 
 #include "analysis/infer_space.h"
 #include "analysis/param_role.h"
+#include "base/minmax.h"
 #include "base/owned.h"
 #include "base/rng.h"
 #include "tests/lib/test.h"
@@ -43,14 +44,14 @@ static void add_texts(struct table *table, const char *name, const char *values)
             logged_column_add(column, row, logged_value(text));
         }
     }
-    table->rows = row > table->rows ? row : table->rows;
+    table->rows = MAX_OF(row, table->rows);
 }
 
 static void add_number(struct table *table, struct logged_column *column, double number)
 {
     logged_column_add(column, column->cells.len,
                       (struct value){ .kind = VALUE_FLOAT, .as.real = number });
-    table->rows = column->cells.len > table->rows ? column->cells.len : table->rows;
+    table->rows = MAX_OF(column->cells.len, table->rows);
 }
 
 static const struct space *infer(struct table *table)
@@ -67,9 +68,8 @@ static void expect_point(const struct table *table, size_t row, const char *json
     assert_string_equal(strbuf_cstr(&text), json);
 }
 
-static void strings_are_parsed(void **state)
+static void strings_are_parsed(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         enum value_kind kind;
@@ -97,9 +97,8 @@ static void strings_are_parsed(void **state)
     }
 }
 
-static void types_follow_the_values(void **state)
+static void types_follow_the_values(void **)
 {
-    UNUSED(state);
     AUTO_TABLE struct table table = { .rows = 0 };
     add_texts(&table, "lr", "1e-3|0.001|0.01|1e-2|0.1|0.10");
     add_texts(&table, "depth", "2|3|4|2|3|4");
@@ -124,9 +123,8 @@ static void types_follow_the_values(void **state)
                  "\"a b/${c}\":0.93}");
 }
 
-static void other_values_are_left_out(void **state)
+static void other_values_are_left_out(void **)
 {
-    UNUSED(state);
     static const enum inferred expected[] = {
         INFERRED_CONSTANT, INFERRED_INDEX, INFERRED_IDENTIFIER,   INFERRED_IDENTIFIER,
         INFERRED_PARAM,    INFERRED_PARAM, INFERRED_NUMBERS_ONLY,
@@ -145,9 +143,8 @@ static void other_values_are_left_out(void **state)
     expect_point(&table, 13, "{\"gamma\":13.5}");
 }
 
-static void a_counter_is_left_out_unless_it_is_the_loop(void **state)
+static void a_counter_is_left_out_unless_it_is_the_loop(void **)
 {
-    UNUSED(state);
     for (size_t others = 0; others < 2; others++) {
         AUTO_TABLE struct table table = { .rows = 0 };
         struct logged_column *column = add_column(&table, "k");
@@ -161,9 +158,8 @@ static void a_counter_is_left_out_unless_it_is_the_loop(void **state)
     }
 }
 
-static void scales_follow_the_distribution(void **state)
+static void scales_follow_the_distribution(void **)
 {
-    UNUSED(state);
     size_t wrong = 0;
     for (uint64_t seed = 0; seed < 100; seed++) {
         AUTO_TABLE struct table table = { .rows = 0 };
@@ -187,9 +183,8 @@ static void scales_follow_the_distribution(void **state)
     assert_in_range(wrong, 0, 2);
 }
 
-static void the_rarest_of_many_parameters_are_left_out(void **state)
+static void the_rarest_of_many_parameters_are_left_out(void **)
 {
-    UNUSED(state);
     AUTO_TABLE struct table table = { .rows = 0 };
     add_texts(&table, "rare", "1|2|-");
     for (size_t i = 0; i < 300; i++) {
@@ -202,9 +197,8 @@ static void the_rarest_of_many_parameters_are_left_out(void **state)
     assert_string_equal(space->params[0].name, "p0");
 }
 
-static void repetitions_are_recognized(void **state)
+static void repetitions_are_recognized(void **)
 {
-    UNUSED(state);
     assert_true(param_role_of("fold") != PARAM_ROLE_SETTING);
     assert_true(param_role_of("model__random_state") != PARAM_ROLE_SETTING);
     assert_true(param_role_of("data.seed") != PARAM_ROLE_SETTING);
@@ -212,9 +206,8 @@ static void repetitions_are_recognized(void **state)
     assert_false(param_role_of("manifold") != PARAM_ROLE_SETTING);
 }
 
-static void printed_objects_need_information_of_their_own(void **state)
+static void printed_objects_need_information_of_their_own(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *texts;
         enum inferred verdict;

@@ -73,9 +73,8 @@ static const struct {
       0 },
 };
 
-static void test_time_left(void **state)
+static void test_time_left(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         int64_t starts[6];
         int64_t ends[6];
@@ -99,9 +98,8 @@ static void test_time_left(void **state)
     }
 }
 
-static void test_gaps_between_short_trials_count(void **state)
+static void test_gaps_between_short_trials_count(void **)
 {
-    UNUSED(state);
     int64_t starts[TRIALS];
     int64_t ends[TRIALS];
     for (int64_t i = 0; i < TRIALS; i++) {

@@ -29,7 +29,7 @@ static void add_run(struct run_table *table, struct str text)
     }
 }
 
-static void runs_are_averaged_only_on_evidence(void **state)
+static void runs_are_averaged_only_on_evidence(void **)
 {
     static const struct {
         const char *runs;
@@ -62,7 +62,6 @@ static void runs_are_averaged_only_on_evidence(void **state)
         { "a 9 x=1 seed=0|b 8 x=3 seed=0|c 6 x=2 seed=0|d 6 x=2 seed=1", 3, 6 },
         { "a 1 x=1|a 1 x=1|c 5 x=2|d 4 x=3", 3, 5 },
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         AUTO_RUN_TABLE struct run_table table = { .maximize = true };
         struct str rest = str_from(rows[i].runs);

@@ -63,7 +63,7 @@ static void compare_set(const json_t *from, const struct golden_set *set)
     struct counted counted = count_trials(&set->trials);
     struct trials_table table;
     struct forest forest;
-    struct by_tree found = { 0 };
+    struct by_tree found = {};
     size_t params[FACTORS_MAX];
     assert_true(set->spec->space->len <= FACTORS_MAX);
     size_t len = importance_beside(&set->trials, &counted, NULL, 0, params);

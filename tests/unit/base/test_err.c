@@ -7,37 +7,33 @@
 #include <errno.h>
 #include <string.h>
 
-static void set_returns_code_and_formats(void **state)
+static void set_returns_code_and_formats(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(err_set(&err, ERR_NOTFOUND, "no sweep '%s'", "x"), ERR_NOTFOUND);
     assert_int_equal(err.code, ERR_NOTFOUND);
     assert_string_equal(err.msg, "no sweep 'x'");
     assert_code(err_set(NULL, ERR_IO, "unseen"), ERR_IO);
 }
 
-static void wrap_prefixes_and_keeps_code(void **state)
+static void wrap_prefixes_and_keeps_code(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
-    err_set(&err, ERR_IO, "cannot read");
+    struct err err = {};
+    (void)err_set(&err, ERR_IO, "cannot read");
     assert_code(err_wrap(&err, "loading '%s'", "a.yaml"), ERR_IO);
     assert_string_equal(err.msg, "loading 'a.yaml': cannot read");
 }
 
-static void set_may_quote_its_own_message(void **state)
+static void set_may_quote_its_own_message(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
-    err_set(&err, ERR_IO, "inner");
-    err_set(&err, ERR_STATE, "outer (%s)", err.msg);
+    struct err err = {};
+    (void)err_set(&err, ERR_IO, "inner");
+    (void)err_set(&err, ERR_STATE, "outer (%s)", err.msg);
     assert_string_equal(err.msg, "outer (inner)");
 }
 
-static void long_message_is_cut_with_ellipsis_on_a_character(void **state)
+static void long_message_is_cut_with_ellipsis_on_a_character(void **)
 {
-    UNUSED(state);
     /* Every alignment of two-byte characters against the cut. */
     for (size_t pad = 0; pad < 4; pad++) {
         char text[2 * ERR_MSG_SIZE];
@@ -46,8 +42,8 @@ static void long_message_is_cut_with_ellipsis_on_a_character(void **state)
             memcpy(text + i, "\xc3\xa9", 2);
         }
         text[sizeof text - 4] = '\0';
-        struct err err = { 0 };
-        err_set(&err, ERR_INVALID, "%s", text);
+        struct err err = {};
+        (void)err_set(&err, ERR_INVALID, "%s", text);
         size_t len = strlen(err.msg);
         assert_in_range(len, ERR_MSG_SIZE - 4, ERR_MSG_SIZE - 1);
         assert_string_equal(err.msg + len - 3, "\xe2\x80\xa6");
@@ -55,24 +51,22 @@ static void long_message_is_cut_with_ellipsis_on_a_character(void **state)
     }
 }
 
-static void wrap_of_long_message_is_cut(void **state)
+static void wrap_of_long_message_is_cut(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     char text[ERR_MSG_SIZE];
     memset(text, 'x', sizeof text - 1);
     text[sizeof text - 1] = '\0';
-    err_set(&err, ERR_IO, "%s", text);
+    (void)err_set(&err, ERR_IO, "%s", text);
     assert_string_equal(err.msg, text);
-    err_wrap(&err, "ab");
+    (void)err_wrap(&err, "ab");
     assert_memory_equal(err.msg, "ab: xxx", 7);
     assert_true(strlen(err.msg) < ERR_MSG_SIZE);
 }
 
-static void errno_maps_to_codes(void **state)
+static void errno_maps_to_codes(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(err_set_errno(&err, ENOSPC, "cannot write '%s'", "f"), ERR_FULL);
     assert_string_equal(err.msg, "cannot write 'f': No space left on device");
     assert_code(err_set_errno(NULL, ENOENT, "x"), ERR_NOTFOUND);
@@ -80,9 +74,8 @@ static void errno_maps_to_codes(void **state)
     assert_code(err_set_errno(NULL, EIO, "x"), ERR_IO);
 }
 
-static void table_says_what_the_world_expects(void **state)
+static void table_says_what_the_world_expects(void **)
 {
-    UNUSED(state);
     assert_int_equal(err_exit_status(ERR_OK), 0);
     assert_int_equal(err_exit_status(ERR_INVALID), 2);
     assert_int_equal(err_exit_status(ERR_IO), 1);

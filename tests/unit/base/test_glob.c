@@ -11,9 +11,8 @@ static bool matches(const char *pattern, const char *path)
     return glob_match(str_from(pattern), str_from(path));
 }
 
-static void one_part(void **state)
+static void one_part(void **)
 {
-    UNUSED(state);
     assert_true(matches("model.pt", "model.pt"));
     assert_false(matches("model.pt", "model.ptx"));
     assert_true(matches("*", "a"));
@@ -28,11 +27,12 @@ static void one_part(void **state)
     assert_true(matches("\\*", "*"));
     assert_false(matches("\\*", "a"));
     assert_false(matches("*", ""));
+    assert_true(matches("größe-*.pt", "größe-模型.pt"));
+    assert_true(matches("*.pt", "\xFF.pt"));
 }
 
-static void folders(void **state)
+static void folders(void **)
 {
-    UNUSED(state);
     assert_true(matches("checkpoints/*.pt", "checkpoints/e1.pt"));
     assert_false(matches("checkpoints/*.pt", "checkpoints/old/e1.pt"));
     assert_false(matches("*.pt", "checkpoints/e1.pt"));
@@ -44,9 +44,8 @@ static void folders(void **state)
     assert_false(matches("a/**/b/**/z", "a/1/2/3/z"));
 }
 
-static void dots_are_hidden(void **state)
+static void dots_are_hidden(void **)
 {
-    UNUSED(state);
     assert_false(matches("*", ".git"));
     assert_false(matches("**/*", ".git/config"));
     assert_false(matches("[.]x", ".x"));
@@ -54,9 +53,8 @@ static void dots_are_hidden(void **state)
     assert_true(matches("**/.env", "a/.env"));
 }
 
-static void tells_where_to_look(void **state)
+static void tells_where_to_look(void **)
 {
-    UNUSED(state);
     struct str pattern = STR_LIT("out/*/best.pt");
     assert_true(glob_reaches(pattern, STR_LIT("")));
     assert_true(glob_reaches(pattern, STR_LIT("out")));
@@ -69,14 +67,13 @@ static void tells_where_to_look(void **state)
 
 static void check_refused(const char *pattern, const char *why)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(glob_check(str_from(pattern), &err), ERR_INVALID);
     assert_non_null(strstr(err.msg, why));
 }
 
-static void refuses_what_leads_outside(void **state)
+static void refuses_what_leads_outside(void **)
 {
-    UNUSED(state);
     assert_int_equal(glob_check(STR_LIT("a/**/[x-z]*.pt"), NULL), ERR_OK);
     assert_int_equal(glob_check(STR_LIT("\\[a"), NULL), ERR_OK);
     check_refused("", "empty");
@@ -90,9 +87,8 @@ static void refuses_what_leads_outside(void **state)
                   "32");
 }
 
-static void many_stars_take_no_time(void **state)
+static void many_stars_take_no_time(void **)
 {
-    UNUSED(state);
     char path[4001];
     memset(path, 'a', sizeof path - 1);
     path[sizeof path - 1] = '\0';

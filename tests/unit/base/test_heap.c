@@ -43,9 +43,8 @@ static void check_below(const struct heap *heap, struct heap_node *nodes, int64_
     assert_int_equal(found, expected);
 }
 
-static void behaves_as_a_scan(void **state)
+static void behaves_as_a_scan(void **)
 {
-    UNUSED(state);
     static struct heap_node nodes[NODES];
     struct heap heap;
     heap_init(&heap);
@@ -73,11 +72,10 @@ static void behaves_as_a_scan(void **state)
     assert_null(scan_min(nodes));
 }
 
-static void pops_in_order_of_key_then_tie(void **state)
+static void pops_in_order_of_key_then_tie(void **)
 {
-    UNUSED(state);
-    struct heap heap = { 0 };
-    struct heap_node nodes[100] = { 0 };
+    struct heap heap = {};
+    struct heap_node nodes[100] = {};
     for (size_t i = 0; i < 100; i++) {
         nodes[i].tie = 99 - i;
         heap_push(&heap, &nodes[i], (int64_t)(i % 3));
@@ -95,13 +93,12 @@ static void pops_in_order_of_key_then_tie(void **state)
     heap_fini(&heap);
 }
 
-static void misuse_is_caught(void **state)
+static void misuse_is_caught(void **)
 {
-    UNUSED(state);
-    struct heap heap = { 0 };
-    struct heap other = { 0 };
-    struct heap_node a = { 0 };
-    struct heap_node b = { 0 };
+    struct heap heap = {};
+    struct heap other = {};
+    struct heap_node a = {};
+    struct heap_node b = {};
     heap_push(&heap, &a, 1);
     heap_push(&other, &b, 1);
     expect_abort("index == 0", heap_push(&heap, &a, 2));

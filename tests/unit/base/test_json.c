@@ -11,7 +11,7 @@
 
 static json_t *parse(const char *text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     json_t *value = NULL;
     assert_ok(json_parse(text, strlen(text), &value, &err), &err);
     return value;
@@ -19,7 +19,7 @@ static json_t *parse(const char *text)
 
 static void check_refused(const char *text, const char *part)
 {
-    struct err err = { 0 };
+    struct err err = {};
     json_t *value = NULL;
     assert_code(json_parse(text, strlen(text), &value, &err), ERR_INVALID);
     assert_null(value);
@@ -28,9 +28,8 @@ static void check_refused(const char *text, const char *part)
     }
 }
 
-static void bad_documents_are_refused_with_position(void **state)
+static void bad_documents_are_refused_with_position(void **)
 {
-    UNUSED(state);
     check_refused("", "line 1 column");
     check_refused("{\"a\":1,\n\"a\":2}", "line 2 column");
     check_refused("{\"a\":1,\"a\":2}", "duplicate object key");
@@ -43,9 +42,8 @@ static void bad_documents_are_refused_with_position(void **state)
     check_refused("[01]", "line 1 column");
 }
 
-static void depth_is_limited_before_parsing(void **state)
+static void depth_is_limited_before_parsing(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(JSON_BYTES_MAX);
     for (size_t i = 0; i < JSON_DEPTH_MAX; i++) {
         strbuf_addc(&buf, '[');
@@ -72,13 +70,12 @@ static void depth_is_limited_before_parsing(void **state)
     assert_int_equal(json_string_length(string), 101);
 }
 
-static void getters_say_path_and_type(void **state)
+static void getters_say_path_and_type(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *doc = parse("{\"s\":\"x\",\"i\":7,\"is\":\"12\",\"r\":2.5,\"w\":"
                                   "3.0,\"n\":\"NaN\",\"b\":true,"
                                   "\"a\":[],\"o\":{},\"z\":null}");
-    struct err err = { 0 };
+    struct err err = {};
     const char *s = NULL;
     int64_t i = 0;
     double d = 0;
@@ -114,11 +111,10 @@ static void getters_say_path_and_type(void **state)
     assert_string_equal(err.msg, "a: expected object, got array");
 }
 
-static void optional_getters_keep_the_default(void **state)
+static void optional_getters_keep_the_default(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *doc = parse("{\"z\":null,\"s\":1}");
-    struct err err = { 0 };
+    struct err err = {};
     const char *s = "default";
     int64_t i = 42;
     assert_ok(json_opt_i64(doc, "none", "", &i, &err), &err);
@@ -128,9 +124,8 @@ static void optional_getters_keep_the_default(void **state)
     assert_string_equal(s, "default");
 }
 
-static void emits_shortest_numbers_in_insertion_order(void **state)
+static void emits_shortest_numbers_in_insertion_order(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *doc = json_object();
     json_put_f64(doc, "z", 0.1);
     json_put_f64(doc, "nan", (double)NAN);
@@ -152,9 +147,8 @@ static void emits_shortest_numbers_in_insertion_order(void **state)
     assert_true(json_equal(doc, back));
 }
 
-static void emits_pretty(void **state)
+static void emits_pretty(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *doc = parse("{\"a\":[1,{\"b\":[]}],\"c\":{}}");
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(1000);
     json_emit(doc, &buf, true);
@@ -163,9 +157,8 @@ static void emits_pretty(void **state)
                         "  \"c\": {}\n}");
 }
 
-static void invalid_utf8_becomes_replacement(void **state)
+static void invalid_utf8_becomes_replacement(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(1000);
     json_emit_str(STR_LIT("a\xff\xe2\x82z\xed\xa0\x80"), &buf);
     assert_string_equal(strbuf_cstr(&buf), "\"a\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbdz"
@@ -175,20 +168,18 @@ static void invalid_utf8_becomes_replacement(void **state)
     assert_string_equal(json_string_value(json_object_get(doc, "k")), "x\xef\xbf\xbd");
 }
 
-static void size_is_limited(void **state)
+static void size_is_limited(void **)
 {
-    UNUSED(state);
     AUTO_FREE char *text = mem_alloc(JSON_BYTES_MAX + 1);
     json_t *value = NULL;
     assert_code(json_parse(text, JSON_BYTES_MAX + 1, &value, NULL), ERR_TOOBIG);
 }
 
-static void limits_can_be_others(void **state)
+static void limits_can_be_others(void **)
 {
-    UNUSED(state);
     static const struct json_limits limits = { .bytes = 8, .depth = 2 };
     json_t *value = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(json_parse_within(STR_LIT("[[1]]"), &limits, &value, &err), &err);
     json_decref(value);
     assert_code(json_parse_within(STR_LIT("[[[1]]]"), &limits, &value, NULL),

@@ -27,10 +27,9 @@ static enum err_code read(const char *text, struct sample *out, struct err *err)
     return r.code;
 }
 
-static void test_good(void **state)
+static void test_good(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     struct sample sample = { .count = 3 };
     assert_ok(read("{\"name\": \"a\", \"dry\": true, \"note\": null}", &sample, &err),
               &err);
@@ -41,9 +40,8 @@ static void test_good(void **state)
     assert_int_equal(sample.count, 7);
 }
 
-static void test_errors(void **state)
+static void test_errors(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text, *says;
         enum err_code code;
@@ -57,21 +55,20 @@ static void test_errors(void **state)
         { "[1]", "expected an object", ERR_INVALID },
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
-        struct err err = { 0 };
-        struct sample sample = { 0 };
+        struct err err = {};
+        struct sample sample = {};
         assert_int_equal(read(CASES[i].text, &sample, &err), CASES[i].code);
         assert_non_null(strstr(err.msg, CASES[i].says));
     }
 }
 
 /* An answer may say more than is read. */
-static void test_answer(void **state)
+static void test_answer(void **)
 {
-    UNUSED(state);
     static const char text[] =
         "{\"have\": 7, \"whole\": true, \"name\": \"a\", \"x\": 1}";
     AUTO_JSON json_t *answer = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(json_parse(text, strlen(text), &answer, &err), &err);
     struct json_reader r = json_reader(answer, &err);
     assert_int_equal(json_read_i64(&r, "have"), 7);

@@ -10,16 +10,15 @@
 static void expect_copy(const char *text, const char *want)
 {
     struct str value = { .len = 0 };
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     assert_ok(json_view_check(str_from(text), &value, &err), &err);
     json_view_copy(value, STR_LIT("1e999"), &out);
     assert_string_equal(strbuf_cstr(&out), want);
 }
 
-static void copies_in_one_line(void **state)
+static void copies_in_one_line(void **)
 {
-    UNUSED(state);
     expect_copy(" {\"a b\" : [ 1, -2.5e+3 ,\n\ttrue ] , \"\\\" x\": { } }\r\n",
                 "{\"a b\":[1,-2.5e+3,true],\"\\\" x\":{}}");
     expect_copy("[NaN, Infinity, -Infinity, \"NaN, Infinity\", -1]",
@@ -31,14 +30,13 @@ static void copies_in_one_line(void **state)
 static void expect_wrong(const char *text, const char *message)
 {
     struct str value = { .len = 0 };
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(json_view_check(str_from(text), &value, &err), ERR_INVALID);
     assert_string_equal(err.msg, message);
 }
 
-static void says_where_it_is_wrong(void **state)
+static void says_where_it_is_wrong(void **)
 {
-    UNUSED(state);
     expect_wrong("", "line 1 column 1: unexpected end of input");
     expect_wrong("{\"a\": 1,}", "line 1 column 9: expected a key");
     expect_wrong("{\"a\" 1}", "line 1 column 6: expected ':'");
@@ -65,16 +63,14 @@ static enum err_code check_depth(size_t depth)
     return json_view_check(str_from_n(text, 2 * depth), &value, NULL);
 }
 
-static void nesting_has_a_limit(void **state)
+static void nesting_has_a_limit(void **)
 {
-    UNUSED(state);
     assert_int_equal(check_depth(JSON_DEPTH_MAX), ERR_OK);
     assert_int_equal(check_depth(JSON_DEPTH_MAX + 1), ERR_INVALID);
 }
 
-static void strings_have_escapes(void **state)
+static void strings_have_escapes(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf room = STRBUF_INIT(1000);
     struct str plain = json_view_string(STR_LIT("\"sl\""), &room);
     assert_true(str_eq_c(plain, "sl"));
@@ -84,9 +80,8 @@ static void strings_have_escapes(void **state)
     assert_true(str_eq_c(text, "a\n\"/\\\xC3\xBC\xE2\x82\xAC\xF0\x9F\x98\x80zA"));
 }
 
-static void items_come_in_order(void **state)
+static void items_come_in_order(void **)
 {
-    UNUSED(state);
     struct json_items items =
         json_items(STR_LIT("{\"a\": [1, {\"x\": \"]\"}], \"b\" :\"}\" ,\"c\":-1 }"));
     struct str key = { .len = 0 };

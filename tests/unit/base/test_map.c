@@ -89,9 +89,8 @@ static void check_u64(const struct map_u64 *map, const struct model *model)
     assert_int_equal(n, model->len);
 }
 
-static void u64_behaves_as_the_model(void **state)
+static void u64_behaves_as_the_model(void **)
 {
-    UNUSED(state);
     struct map_u64 map;
     map_u64_init(&map);
     static struct model model;
@@ -119,9 +118,8 @@ static void u64_behaves_as_the_model(void **state)
     map_u64_fini(&map);
 }
 
-static void str_behaves_as_the_model(void **state)
+static void str_behaves_as_the_model(void **)
 {
-    UNUSED(state);
     struct map_str map;
     map_str_init(&map);
     static struct model model;
@@ -151,10 +149,9 @@ static void str_behaves_as_the_model(void **state)
     map_str_fini(&map);
 }
 
-static void deleting_while_iterating_visits_each_once(void **state)
+static void deleting_while_iterating_visits_each_once(void **)
 {
-    UNUSED(state);
-    struct map_u64 map = { 0 };
+    struct map_u64 map = {};
     for (uint64_t i = 0; i < 1000; i++) {
         map_u64_set(&map, i, value_of(i));
     }
@@ -170,10 +167,9 @@ static void deleting_while_iterating_visits_each_once(void **state)
     map_u64_fini(&map);
 }
 
-static void churn_does_not_grow_the_map(void **state)
+static void churn_does_not_grow_the_map(void **)
 {
-    UNUSED(state);
-    struct map_u64 map = { 0 };
+    struct map_u64 map = {};
     for (uint64_t i = 0; i < 100000; i++) {
         map_u64_set(&map, i, NULL);
         if (i >= 10) {
@@ -185,10 +181,9 @@ static void churn_does_not_grow_the_map(void **state)
     map_u64_fini(&map);
 }
 
-static void empty_maps_and_null_values(void **state)
+static void empty_maps_and_null_values(void **)
 {
-    UNUSED(state);
-    struct map_str map = { 0 };
+    struct map_str map = {};
     assert_null(map_str_get(&map, STR_LIT("x")));
     assert_null(map_str_del(&map, STR_LIT("x")));
     assert_null(map_str_set(&map, STR_LIT(""), NULL));

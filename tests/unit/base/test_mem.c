@@ -6,9 +6,8 @@
 
 #include <string.h>
 
-static void alloc_is_zeroed_and_never_null(void **state)
+static void alloc_is_zeroed_and_never_null(void **)
 {
-    UNUSED(state);
     AUTO_FREE char *p = mem_alloc(100);
     for (size_t i = 0; i < 100; i++) {
         assert_int_equal(p[i], 0);
@@ -17,9 +16,8 @@ static void alloc_is_zeroed_and_never_null(void **state)
     assert_non_null(none);
 }
 
-static void strings_are_copied(void **state)
+static void strings_are_copied(void **)
 {
-    UNUSED(state);
     AUTO_FREE char *a = mem_strndup("abcdef", 3);
     AUTO_FREE char *b = mem_printf("%s-%d", a, 7);
     assert_string_equal(a, "abc");
@@ -29,24 +27,21 @@ static void strings_are_copied(void **state)
     assert_string_equal(empty, "");
 }
 
-static void take_moves_the_pointer(void **state)
+static void take_moves_the_pointer(void **)
 {
-    UNUSED(state);
     char *p = mem_strdup("x");
     AUTO_FREE char *q = mem_take(&p);
     assert_null(p);
     assert_string_equal(q, "x");
 }
 
-static void array_overflow_is_a_bug(void **state)
+static void array_overflow_is_a_bug(void **)
 {
-    UNUSED(state);
-    expect_abort("SIZE_MAX", mem_free(mem_alloc_array(SIZE_MAX / 2, 4)));
+    expect_abort("overflows", mem_free(mem_alloc_array(SIZE_MAX / 2, 4)));
 }
 
-static void hook_fails_the_nth_allocation_only(void **state)
+static void hook_fails_the_nth_allocation_only(void **)
 {
-    UNUSED(state);
     mem_fail_at(3);
     AUTO_FREE void *a = mem_try_alloc(1);
     AUTO_FREE void *b = mem_try_alloc(1);
@@ -60,9 +55,8 @@ static void hook_fails_the_nth_allocation_only(void **state)
     assert_non_null(d);
 }
 
-static void aborting_allocation_aborts(void **state)
+static void aborting_allocation_aborts(void **)
 {
-    UNUSED(state);
     mem_fail_at(1);
     expect_abort("out_of_memory", mem_free(mem_alloc(1)));
     mem_fail_at(1);
@@ -70,9 +64,8 @@ static void aborting_allocation_aborts(void **state)
     mem_fail_at(0);
 }
 
-static void arena_gives_aligned_zeroed_memory(void **state)
+static void arena_gives_aligned_zeroed_memory(void **)
 {
-    UNUSED(state);
     AUTO_ARENA struct arena arena;
     arena_init(&arena, 1 << 20);
     for (size_t n = 0; n < 300; n++) {
@@ -87,9 +80,8 @@ static void arena_gives_aligned_zeroed_memory(void **state)
     assert_string_equal(arena_strndup(&arena, "hello", 4), "hell");
 }
 
-static void arena_limit_is_hard_and_reset_gives_it_back(void **state)
+static void arena_limit_is_hard_and_reset_gives_it_back(void **)
 {
-    UNUSED(state);
     AUTO_ARENA struct arena arena;
     arena_init(&arena, 10000);
     size_t got = 0;
@@ -105,9 +97,8 @@ static void arena_limit_is_hard_and_reset_gives_it_back(void **state)
     assert_null(arena_alloc(&arena, 9990));
 }
 
-static void arena_survives_failing_memory(void **state)
+static void arena_survives_failing_memory(void **)
 {
-    UNUSED(state);
     AUTO_ARENA struct arena arena;
     arena_init(&arena, 10000);
     mem_fail_at(1);

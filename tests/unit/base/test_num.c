@@ -10,9 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void parses_integers_strictly(void **state)
+static void parses_integers_strictly(void **)
 {
-    UNUSED(state);
     int64_t i = 99;
     uint64_t u = 99;
     assert_code(num_parse_i64(STR_LIT("-9223372036854775808"), &i), ERR_OK);
@@ -37,9 +36,8 @@ static void parses_integers_strictly(void **state)
     assert_true(u == UINT64_MAX);
 }
 
-static void parses_doubles_strictly(void **state)
+static void parses_doubles_strictly(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         double value;
@@ -83,9 +81,8 @@ static void check_format(double value, const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void formats_doubles_shortest(void **state)
+static void formats_doubles_shortest(void **)
 {
-    UNUSED(state);
     check_format(0.1, "0.1");
     check_format(5, "5");
     check_format(-0.0, "-0.0");
@@ -98,9 +95,8 @@ static void formats_doubles_shortest(void **state)
     check_format(-(double)INFINITY, "-Infinity");
 }
 
-static void six_digits_are_enough_for_people(void **state)
+static void six_digits_are_enough_for_people(void **)
 {
-    UNUSED(state);
     static const struct {
         double value;
         const char *expected;
@@ -117,9 +113,8 @@ static void six_digits_are_enough_for_people(void **state)
     }
 }
 
-static void formatted_doubles_read_back(void **state)
+static void formatted_doubles_read_back(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(1, 0, STR_LIT(""), RNG_TEST);
     for (size_t k = 0; k < 20000; k++) {
         uint64_t bits = rng_u64(&rng);
@@ -147,9 +142,8 @@ static void check_like_printf(double value)
     check_format(value, expected);
 }
 
-static void usual_numbers_are_as_short_as_can_be(void **state)
+static void usual_numbers_are_as_short_as_can_be(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(2, 0, STR_LIT(""), RNG_TEST);
     for (size_t k = 0; k < 20000; k++) {
         double value = rng_uniform(&rng) * exp2((double)(k % 80) - 25);
@@ -165,9 +159,8 @@ static void usual_numbers_are_as_short_as_can_be(void **state)
     check_like_printf(999999999999999.875);
 }
 
-static void parses_durations(void **state)
+static void parses_durations(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         int64_t ms;
@@ -203,9 +196,8 @@ static void parses_durations(void **state)
                 ERR_TOOBIG);
 }
 
-static void durations_and_sizes_read_back(void **state)
+static void durations_and_sizes_read_back(void **)
 {
-    UNUSED(state);
     char text[NUM_TEXT_SIZE];
     static const int64_t values[] = { 0,     1,       999,      1000,     1500,
                                       60000, 5400000, 86400000, INT64_MAX };
@@ -227,9 +219,8 @@ static void durations_and_sizes_read_back(void **state)
     assert_string_equal(text, "0B");
 }
 
-static void prints_sizes_for_people(void **state)
+static void prints_sizes_for_people(void **)
 {
-    UNUSED(state);
     static const struct {
         uint64_t bytes;
         const char *text;
@@ -248,9 +239,8 @@ static void prints_sizes_for_people(void **state)
     }
 }
 
-static void parses_sizes(void **state)
+static void parses_sizes(void **)
 {
-    UNUSED(state);
     uint64_t bytes = 0;
     assert_code(num_parse_size_bytes(STR_LIT("2GiB"), &bytes), ERR_OK);
     assert_true(bytes == UINT64_C(2147483648));
@@ -275,9 +265,8 @@ static void parses_sizes(void **state)
     assert_code(num_parse_size_bytes(STR_LIT("99999PiB"), &bytes), ERR_TOOBIG);
 }
 
-static void narrows_with_a_check(void **state)
+static void narrows_with_a_check(void **)
 {
-    UNUSED(state);
     uint32_t u = 0;
     int i = 0;
     int64_t l = 0;
@@ -295,9 +284,8 @@ static void narrows_with_a_check(void **state)
     assert_code(i64_from_f64((double)INFINITY, &l), ERR_TOOBIG);
 }
 
-static void saturates(void **state)
+static void saturates(void **)
 {
-    UNUSED(state);
     assert_true(num_add_sat_i64(INT64_MAX, 1) == INT64_MAX);
     assert_true(num_add_sat_i64(INT64_MIN, -1) == INT64_MIN);
     assert_true(num_add_sat_i64(-5, 3) == -2);

@@ -10,15 +10,14 @@
 
 static struct pattern *compile(const char *text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct pattern *pattern = NULL;
     assert_ok(pattern_create(str_from(text), &pattern, &err), &err);
     return pattern;
 }
 
-static void named_groups_are_found_again_and_again(void **state)
+static void named_groups_are_found_again_and_again(void **)
 {
-    UNUSED(state);
     struct pattern *p = compile("(?<step>\\d+)(?: loss=(?<loss>[0-9.]+))?;");
     struct str text = STR_LIT("1 loss=0.5;x 2;3 loss=7;");
     struct pattern_match m;
@@ -37,9 +36,8 @@ static void named_groups_are_found_again_and_again(void **state)
     pattern_destroy(p);
 }
 
-static void empty_matches_advance(void **state)
+static void empty_matches_advance(void **)
 {
-    UNUSED(state);
     struct pattern *p = compile("x*");
     struct str text = STR_LIT("a\xc3\xa9x");
     struct pattern_match m = { .end = 0 };
@@ -52,11 +50,10 @@ static void empty_matches_advance(void **state)
     pattern_destroy(p);
 }
 
-static void bad_patterns_say_where(void **state)
+static void bad_patterns_say_where(void **)
 {
-    UNUSED(state);
     struct pattern *p = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(pattern_create(STR_LIT("ab(cd"), &p, &err), ERR_INVALID);
     assert_string_equal(err.msg, "column 6: missing closing parenthesis");
     assert_code(pattern_create(STR_LIT("(?<a>x)(?<a>y)"), &p, &err), ERR_INVALID);
@@ -75,9 +72,8 @@ static void bad_patterns_say_where(void **state)
     pattern_destroy(NULL);
 }
 
-static void hostile_backtracking_gives_up(void **state)
+static void hostile_backtracking_gives_up(void **)
 {
-    UNUSED(state);
     struct pattern *p = compile("^(a+)+$");
     char text[64];
     memset(text, 'a', sizeof text);
@@ -89,9 +85,8 @@ static void hostile_backtracking_gives_up(void **state)
 
 /* Below PCRE2's own limits wherever it starts; all starts together would take minutes.
  */
-static void work_is_bounded_over_the_whole_line(void **state)
+static void work_is_bounded_over_the_whole_line(void **)
 {
-    UNUSED(state);
     static const char *const slow[] = { "a*a*a*a*[bc]", "(?:[^=]+,?)+[=;]", "(a+)+[!?]",
                                         "a+?[bc]" };
     static char text[LINE_BYTES_MAX];
@@ -110,9 +105,8 @@ static void work_is_bounded_over_the_whole_line(void **state)
     pattern_destroy(p);
 }
 
-static void invalid_utf8_subjects_are_searched(void **state)
+static void invalid_utf8_subjects_are_searched(void **)
 {
-    UNUSED(state);
     struct pattern *p = compile("acc=(?<acc>\\d+)");
     struct pattern_match m;
     assert_code(pattern_match(p, STR_LIT("\xff\xfe acc=42 \xff"), 0, &m), ERR_OK);

@@ -2,6 +2,7 @@
 /* test_plain_text.c – byte-order marks go, UTF-16 becomes UTF-8, the rest stays. */
 #include "base/plain_text.h"
 
+#include "base/minmax.h"
 #include "tests/lib/test.h"
 
 #define BYTES(text) text, sizeof(text) - 1
@@ -53,17 +54,15 @@ static void check(const char *bytes, size_t len, const char *expected)
     }
 }
 
-static void gives_plain_text(void **state)
+static void gives_plain_text(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         check(table[i].bytes, table[i].len, table[i].text);
     }
 }
 
-static void stays_within_its_limit(void **state)
+static void stays_within_its_limit(void **)
 {
-    UNUSED(state);
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(6);
     strbuf_add(&text, BYTES("\xFE\xFF"
                             "\x20\xAC\x20\xAC"));
@@ -85,11 +84,11 @@ static void stays_within_its_limit(void **state)
 static void check_pieces(const char *bytes, size_t len, const char *expected)
 {
     for (size_t step = 1; step <= len; step++) {
-        struct plain_pieces pieces = { 0 };
+        struct plain_pieces pieces = {};
         AUTO_STRBUF struct strbuf buf = STRBUF_INIT(100);
         AUTO_STRBUF struct strbuf out = STRBUF_INIT(100);
         for (size_t at = 0; at < len; at += step) {
-            size_t n = len - at < step ? len - at : step;
+            size_t n = MIN_OF(len - at, step);
             strbuf_add_str(&out,
                            plain_text_piece(&pieces, str_from_n(bytes + at, n), &buf));
         }
@@ -97,9 +96,8 @@ static void check_pieces(const char *bytes, size_t len, const char *expected)
     }
 }
 
-static void text_may_come_in_pieces(void **state)
+static void text_may_come_in_pieces(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         if (table[i].text != NULL && table[i].len != 2) { /* no mark that is cut off */
             check_pieces(table[i].bytes, table[i].len, table[i].text);
@@ -116,9 +114,8 @@ static void check_mended(struct str bytes, const char *expected)
     assert_string_equal(strbuf_cstr(&out), expected);
 }
 
-static void what_is_no_character_is_replaced(void **state)
+static void what_is_no_character_is_replaced(void **)
 {
-    UNUSED(state);
     check_mended(STR_LIT(""), "");
     check_mended(STR_LIT("a\xC3\xA9"), "a\xC3\xA9");
     check_mended(STR_LIT("\xEF\xBB\xBF"

@@ -8,9 +8,8 @@ struct example {
     const char *text, *expected;
 };
 
-static void test_text(void **state)
+static void test_text(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "caf\xc3\xa9 \xe6\x97\xa5\xe6\x9c\xac \xf0\x9f\x99\x82",
           "caf\xc3\xa9 \xe6\x97\xa5\xe6\x9c\xac \xf0\x9f\x99\x82" },
@@ -35,9 +34,8 @@ static void test_text(void **state)
     }
 }
 
-static void test_json(void **state)
+static void test_json(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     printable_add_json(STR_LIT("{\n\t\"a\": \"\xc2\x9bJ\x7f\xe2\x80\xae\xc3\xa9\"}\n"),
                        &out);
@@ -45,9 +43,8 @@ static void test_json(void **state)
                         "{\n\t\"a\": \"\\u009bJ\\u007f\\u202e\xc3\xa9\"}\n");
 }
 
-static void test_lines(void **state)
+static void test_lines(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "one\ttwo\n\nthree", "one\ttwo\n\nthree" },
         /* Colours stay, and end with their line. */
@@ -76,9 +73,8 @@ static void test_lines(void **state)
     }
 }
 
-static void test_plain(void **state)
+static void test_plain(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     printable_add_plain(STR_LIT("\x1b[1;31mred m\x1b[0m\nold\rnew\x1b[K\n\x1b[32m"),
                         &out);

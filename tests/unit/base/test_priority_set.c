@@ -4,9 +4,8 @@
 
 #include "tests/lib/test.h"
 
-static void test_follows_changes(void **state)
+static void test_follows_changes(void **)
 {
-    UNUSED(state);
     struct priority_set set = { .weight = 0 };
     int items[3];
     assert_null(priority_set_first(&set));

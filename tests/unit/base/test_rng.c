@@ -9,9 +9,8 @@
 #include <string.h>
 
 /* Known answers of philox4x32-10, as published with Random123 (kat_vectors). */
-static void philox_gives_the_published_answers(void **state)
+static void philox_gives_the_published_answers(void **)
 {
-    UNUSED(state);
     static const struct {
         uint32_t counter[4];
         uint32_t key[2];
@@ -44,9 +43,8 @@ first(uint64_t seed, uint64_t trial, struct str name, enum rng_purpose purpose)
     return rng_u64(&rng);
 }
 
-static void streams_differ_in_every_part_of_their_name(void **state)
+static void streams_differ_in_every_part_of_their_name(void **)
 {
-    UNUSED(state);
     uint64_t base = first(7, 3, STR_LIT("x"), RNG_SUGGEST);
     assert_true(base == first(7, 3, STR_LIT("x"), RNG_SUGGEST));
     assert_true(base != first(8, 3, STR_LIT("x"), RNG_SUGGEST));
@@ -56,9 +54,8 @@ static void streams_differ_in_every_part_of_their_name(void **state)
     assert_true(base != first(7, UINT64_C(3) << 32, STR_LIT("x"), RNG_SUGGEST));
 }
 
-static void streams_never_change(void **state)
+static void streams_never_change(void **)
 {
-    UNUSED(state);
     /* Stored sweeps are derived again from these; a failure is a broken promise. */
     assert_true(first(7, 3, STR_LIT("x"), RNG_SUGGEST) == UINT64_C(0xbb7ffcdd34c89024));
     assert_true(first(0, 0, STR_LIT(""), RNG_TEST) == UINT64_C(0x88284e3ce57fd007));
@@ -69,9 +66,8 @@ static void streams_never_change(void **state)
     assert_true(bits == UINT64_C(0xbffa962f8ea1afe1));
 }
 
-static void uniform_has_the_right_moments(void **state)
+static void uniform_has_the_right_moments(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(1, 0, STR_LIT(""), RNG_TEST);
     double sum = 0;
     double squares = 0;
@@ -86,9 +82,8 @@ static void uniform_has_the_right_moments(void **state)
     assert_near(squares / n, 1.0 / 3, 0.004);
 }
 
-static void normal_has_the_right_moments(void **state)
+static void normal_has_the_right_moments(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(2, 0, STR_LIT(""), RNG_TEST);
     double sum = 0;
     double squares = 0;
@@ -105,9 +100,8 @@ static void normal_has_the_right_moments(void **state)
     assert_near(fourth / n, 3, 0.12);
 }
 
-static void quantile_inverts_erfc(void **state)
+static void quantile_inverts_erfc(void **)
 {
-    UNUSED(state);
     static const double points[] = { -8, -6,  -3.7, -2.5, -1.2, -0.4,
                                      0,  0.3, 1.1,  2.9,  5.5 };
     for (size_t i = 0; i < ARRAY_LEN(points); i++) {
@@ -121,11 +115,10 @@ static void quantile_inverts_erfc(void **state)
     expect_abort("p < 1", (void)rng_normal_quantile(1));
 }
 
-static void below_is_unbiased_and_in_range(void **state)
+static void below_is_unbiased_and_in_range(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(3, 0, STR_LIT(""), RNG_TEST);
-    size_t counts[7] = { 0 };
+    size_t counts[7] = {};
     for (int i = 0; i < 70000; i++) {
         uint64_t k = rng_below(&rng, 7);
         assert_true(k < 7);
@@ -142,9 +135,8 @@ static void below_is_unbiased_and_in_range(void **state)
     expect_abort("n > 0", (void)rng_below(&rng, 0));
 }
 
-static void shuffle_is_a_permutation(void **state)
+static void shuffle_is_a_permutation(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(4, 0, STR_LIT(""), RNG_TEST);
     uint32_t items[100];
     bool seen[100] = { false };

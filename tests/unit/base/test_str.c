@@ -5,9 +5,8 @@
 #include "base/strbuf.h"
 #include "tests/lib/test.h"
 
-static void compares(void **state)
+static void compares(void **)
 {
-    UNUSED(state);
     assert_true(str_eq(STR_LIT("ab"), str_from("ab")));
     assert_false(str_eq(STR_LIT("ab"), str_from("abc")));
     assert_true(str_eq_c(str_from(NULL), ""));
@@ -17,9 +16,8 @@ static void compares(void **state)
     assert_false(str_ends(STR_LIT("c"), STR_LIT("bc")));
 }
 
-static void trims_and_cuts(void **state)
+static void trims_and_cuts(void **)
 {
-    UNUSED(state);
     assert_true(str_eq_c(str_trim(STR_LIT(" \t a b\r\n")), "a b"));
     assert_true(str_eq_c(str_trim(STR_LIT(" \n")), ""));
     assert_true(str_eq_c(str_sub(STR_LIT("abc"), 1, 10), "bc"));
@@ -33,7 +31,7 @@ static void trims_and_cuts(void **state)
 static void check_split(const char *text, const char *joined, size_t parts)
 {
     struct str rest = str_from(text);
-    struct str part = { 0 };
+    struct str part = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(64);
     size_t n = 0;
     while (str_split_next(&rest, ',', &part)) {
@@ -45,18 +43,16 @@ static void check_split(const char *text, const char *joined, size_t parts)
     assert_int_equal(n, parts);
 }
 
-static void splits(void **state)
+static void splits(void **)
 {
-    UNUSED(state);
     check_split("a,,b", "a||b|", 3);
     check_split("a,", "a||", 2);
     check_split("", "|", 1);
     check_split("abc", "abc|", 1);
 }
 
-static void distance_counts_edits(void **state)
+static void distance_counts_edits(void **)
 {
-    UNUSED(state);
     assert_int_equal(str_distance(STR_LIT(""), STR_LIT("abc")), 3);
     assert_int_equal(str_distance(STR_LIT("kitten"), STR_LIT("sitting")), 3);
     assert_int_equal(str_distance(STR_LIT("smapler"), STR_LIT("sampler")), 1);
@@ -64,9 +60,8 @@ static void distance_counts_edits(void **state)
     assert_int_equal(str_distance(STR_LIT("same"), STR_LIT("same")), 0);
 }
 
-static void nearest_finds_typos_only(void **state)
+static void nearest_finds_typos_only(void **)
 {
-    UNUSED(state);
     static const char *const words[] = { "sampler", "seed", "stop", "space" };
     assert_string_equal(str_nearest(STR_LIT("smapler"), words, 4), "sampler");
     assert_string_equal(str_nearest(STR_LIT("sed"), words, 4), "seed");
@@ -78,9 +73,8 @@ static void nearest_finds_typos_only(void **state)
     assert_string_equal(str_nearest(STR_LIT("ad"), tie, 2), "ab");
 }
 
-static void knows_paths_that_stay_inside(void **state)
+static void knows_paths_that_stay_inside(void **)
 {
-    UNUSED(state);
     assert_true(str_is_inner_path(STR_LIT("a")));
     assert_true(str_is_inner_path(STR_LIT("a/..b/c.")));
     static const char *const others[] = { "",  "/",     "/a", "a/",   "a//b",
@@ -90,9 +84,8 @@ static void knows_paths_that_stay_inside(void **state)
     }
 }
 
-static void knows_utf8(void **state)
+static void knows_utf8(void **)
 {
-    UNUSED(state);
     assert_true(str_is_utf8(STR_LIT("")));
     assert_true(str_is_utf8(STR_LIT("a \xc3\xa9 \xe2\x82\xac \xf0\x9f\x8c\xbe")));
     assert_false(str_is_utf8(STR_LIT("\xe9")));             /* Latin-1 */
@@ -102,9 +95,8 @@ static void knows_utf8(void **state)
     assert_false(str_is_utf8(STR_LIT("cut \xe2\x82")));
 }
 
-static void hash_never_changes(void **state)
+static void hash_never_changes(void **)
 {
-    UNUSED(state);
     /* Stored sweeps depend on these; a failure here is a broken promise, not a test to
      * update. */
     assert_true(str_hash64(STR_LIT("")) == UINT64_C(0xefd01f60ba992926));

@@ -7,9 +7,8 @@
 
 #include <string.h>
 
-static void appends_of_all_kinds(void **state)
+static void appends_of_all_kinds(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(1000);
     assert_string_equal(strbuf_cstr(&buf), "");
     strbuf_adds(&buf, "ab");
@@ -24,9 +23,8 @@ static void appends_of_all_kinds(void **state)
     assert_string_equal(strbuf_cstr(&buf), "cd");
 }
 
-static void formats_longer_than_the_room(void **state)
+static void formats_longer_than_the_room(void **)
 {
-    UNUSED(state);
     for (int width = 1; width < 300; width++) {
         AUTO_STRBUF struct strbuf buf = STRBUF_INIT(1000);
         strbuf_adds(&buf, "start");
@@ -37,9 +35,8 @@ static void formats_longer_than_the_room(void **state)
     }
 }
 
-static void max_is_hard_and_sticky(void **state)
+static void max_is_hard_and_sticky(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(5);
     strbuf_adds(&buf, "12345");
     assert_false(buf.toobig);
@@ -55,9 +52,8 @@ static void max_is_hard_and_sticky(void **state)
     assert_string_equal(strbuf_cstr(&buf), "");
 }
 
-static void overlong_format_leaves_the_text_alone(void **state)
+static void overlong_format_leaves_the_text_alone(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(40);
     strbuf_adds(&buf, "keep");
     strbuf_addf(&buf, "%50d", 1);
@@ -65,9 +61,8 @@ static void overlong_format_leaves_the_text_alone(void **state)
     assert_string_equal(strbuf_cstr(&buf), "keep");
 }
 
-static void take_moves_out(void **state)
+static void take_moves_out(void **)
 {
-    UNUSED(state);
     struct strbuf buf = STRBUF_INIT(100);
     AUTO_FREE char *empty = strbuf_take(&buf);
     assert_string_equal(empty, "");
@@ -78,9 +73,8 @@ static void take_moves_out(void **state)
     assert_int_equal(buf.max, 100);
 }
 
-static void reserve_and_commit(void **state)
+static void reserve_and_commit(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(10);
     char *room = strbuf_reserve(&buf, 10);
     assert_non_null(room);

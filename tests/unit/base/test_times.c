@@ -11,9 +11,8 @@ static void check_iso(int64_t ms, const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void formats_wall_time(void **state)
+static void formats_wall_time(void **)
 {
-    UNUSED(state);
     check_iso(0, "1970-01-01T00:00:00.000Z");
     check_iso(-1, "1969-12-31T23:59:59.999Z");
     check_iso(INT64_C(951782400000), "2000-02-29T00:00:00.000Z");
@@ -31,9 +30,8 @@ static void check_span(int64_t ms, const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void formats_spans(void **state)
+static void formats_spans(void **)
 {
-    UNUSED(state);
     check_span(850, "850ms");
     check_span(12345, "12.3s");
     check_span(245000, "4m05s");
@@ -41,9 +39,8 @@ static void formats_spans(void **state)
     check_span(INT64_C(273600000), "3d04h");
 }
 
-static void arithmetic_saturates_and_rounds_timers_up(void **state)
+static void arithmetic_saturates_and_rounds_timers_up(void **)
 {
-    UNUSED(state);
     struct mono a = mono_from_ms(5);
     struct mono b = { a.ns + 1 };
     assert_true(mono_before(a, b));
@@ -56,9 +53,8 @@ static void arithmetic_saturates_and_rounds_timers_up(void **state)
     assert_int_equal(wall_diff_ms((struct wall){ 10 }, (struct wall){ 4 }), 6);
 }
 
-static void fake_clock_moves_both(void **state)
+static void fake_clock_moves_both(void **)
 {
-    UNUSED(state);
     struct fake_clock clock;
     fake_clock_init(&clock);
     struct fake_clock start = clock;
@@ -67,9 +63,8 @@ static void fake_clock_moves_both(void **state)
     assert_int_equal(wall_diff_ms(clock.wall, start.wall), 1500);
 }
 
-static void test_parse_iso(void **state)
+static void test_parse_iso(void **)
 {
-    UNUSED(state);
     static const char *const same[] = {
         "2024-02-29T23:30:05Z",      "2024-02-29T23:30:05.987654+00:00",
         "2024-03-01T01:00:05+01:30", "2024-02-29T15:30:05-0800",
@@ -77,7 +72,7 @@ static void test_parse_iso(void **state)
     };
     static const char *const wrong[] = { "", "2024-02-29", "2024-13-01T00:00:00Z",
                                          "2024-02-29T23:30:05+1", "1709249405" };
-    struct wall time = { 0 };
+    struct wall time = {};
     for (size_t i = 0; i < ARRAY_LEN(same); i++) {
         assert_true(wall_parse_iso(str_from(same[i]), &time));
         assert_int_equal(time.ms, 1709249405000);

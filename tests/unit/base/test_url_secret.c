@@ -5,9 +5,8 @@
 #include "base/mem.h"
 #include "base/url_secret.h"
 
-static void test_urls(void **state)
+static void test_urls(void **)
 {
-    UNUSED(state);
     static const char *const urls[][2] = {
         { "https://github.com/a/b.git", "https://github.com/a/b.git" },
         { "https://me:secret@github.com/a/b.git", "https://github.com/a/b.git" },
@@ -30,9 +29,8 @@ static void test_urls(void **state)
     }
 }
 
-static void test_messages(void **state)
+static void test_messages(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     url_hide_secrets(STR_LIT("fatal: unable to access 'https://a:b@c/d/': see "
                              "ssh://git:x@h or me@example.org://"),

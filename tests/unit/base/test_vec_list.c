@@ -5,10 +5,9 @@
 
 #include "tests/lib/test.h"
 
-static void vec_grows_pops_and_removes_in_order(void **state)
+static void vec_grows_pops_and_removes_in_order(void **)
 {
-    UNUSED(state);
-    VEC(int) v = { 0 };
+    VEC(int) v = {};
     for (int i = 0; i < 1000; i++) {
         vec_push(&v, i);
     }
@@ -28,10 +27,9 @@ static void vec_grows_pops_and_removes_in_order(void **state)
     assert_null(v.ptr);
 }
 
-static void push_evaluates_its_item_once(void **state)
+static void push_evaluates_its_item_once(void **)
 {
-    UNUSED(state);
-    AUTO_VEC VEC(int) v = { 0 };
+    AUTO_VEC VEC(int) v = {};
     int n = 0;
     vec_push(&v, n++);
     assert_int_equal(n, 1);
@@ -48,9 +46,8 @@ static int value_of(struct list_node *node)
     return container_of(node, struct item, node)->value;
 }
 
-static void list_keeps_order(void **state)
+static void list_keeps_order(void **)
 {
-    UNUSED(state);
     struct item items[4] = {
         { .value = 0 }, { .value = 1 }, { .value = 2 }, { .value = 3 }
     };

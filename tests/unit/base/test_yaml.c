@@ -13,7 +13,7 @@
 
 static struct yaml_node *parse(const char *text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct yaml_node *root = NULL;
     assert_ok(yaml_parse(text, strlen(text), "f", &root, &err), &err);
     return root;
@@ -21,16 +21,15 @@ static struct yaml_node *parse(const char *text)
 
 static void check_error(const char *text, const char *expected)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct yaml_node *root = NULL;
     assert_code(yaml_parse(text, strlen(text), "f.yaml", &root, &err), ERR_INVALID);
     assert_null(root);
     assert_string_equal(err.msg, expected);
 }
 
-static void tree_has_positions(void **state)
+static void tree_has_positions(void **)
 {
-    UNUSED(state);
     AUTO_YAML struct yaml_node *root = parse("a: 1\nb:\n  - x\n  - {c: 'y z'}\n");
     assert_int_equal(root->kind, YAML_MAP);
     assert_int_equal(root->len, 2);
@@ -48,7 +47,7 @@ static void tree_has_positions(void **state)
     assert_int_equal(c->col, 9);
     assert_null(yaml_get(root, "zzz"));
     assert_null(yaml_get(list, "b"));
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(yaml_err(&err, "f.yaml", c, "bad '%s'", c->text), ERR_INVALID);
     assert_string_equal(err.msg, "f.yaml:4:9: bad 'y z'");
 }
@@ -57,14 +56,13 @@ static void check_aliases(const char *text, const char *same)
 {
     struct yaml_node *AUTO_YAML a = NULL;
     struct yaml_node *AUTO_YAML b = parse(same);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(yaml_parse_aliases(text, strlen(text), "f", &a, &err), &err);
     assert_true(yaml_equal(a, b));
 }
 
-static void aliases_are_followed_where_asked(void **state)
+static void aliases_are_followed_where_asked(void **)
 {
-    UNUSED(state);
     check_aliases("a: &x {b: [1, {c: 2}]}\nd: *x\n",
                   "{a: {b: [1, {c: 2}]}, d: {b: [1, {c: 2}]}}");
     check_aliases("a: &x 1\nb: &x 2\nc: [*x, *x]\n", "{a: 1, b: 2, c: [2, 2]}");
@@ -83,9 +81,8 @@ static void aliases_are_followed_where_asked(void **state)
 }
 
 /* The right sides are what PyYAML gives, except that 1e-5 is a number. */
-static void python_files_keep_their_meaning(void **state)
+static void python_files_keep_their_meaning(void **)
 {
-    UNUSED(state);
     static const char *const pairs[][2] = {
         { "[yes, Off, y, 'no', ~]", "[true, false, y, no, null]" },
         { "[010, 08, 0o7, 0b11, -0x1F, 1_000, -1_0, _1]",
@@ -99,7 +96,7 @@ static void python_files_keep_their_meaning(void **state)
     for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
         struct yaml_node *AUTO_YAML got = NULL;
         struct yaml_node *AUTO_YAML expected = parse(pairs[i][1]);
-        struct err err = { 0 };
+        struct err err = {};
         assert_ok(yaml_parse_python(str_from(pairs[i][0]), "f", &got, &err), &err);
         assert_true(yaml_equal(got, expected));
     }
@@ -112,9 +109,8 @@ static void python_files_keep_their_meaning(void **state)
 }
 
 /* Each line is ten times the one before. */
-static void aliases_do_not_explode(void **state)
+static void aliases_do_not_explode(void **)
 {
-    UNUSED(state);
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(10000);
     struct yaml_node *root = NULL;
     strbuf_adds(&text, "a0: &a0 x\n");
@@ -128,9 +124,8 @@ static void aliases_do_not_explode(void **state)
     assert_code(yaml_parse_aliases(text.ptr, text.len, "f", &root, NULL), ERR_INVALID);
 }
 
-static void refusals_say_where(void **state)
+static void refusals_say_where(void **)
 {
-    UNUSED(state);
     check_error("a: 1\nb: 2\na: 3\n", "f.yaml:3:1: duplicate key 'a', first on line 1");
     check_error("a: &x 1\n", "f.yaml:1:4: anchors (&) are not supported");
     check_error("a: 1\nb: *x\n", "f.yaml:2:4: aliases (*) are not supported");
@@ -162,9 +157,8 @@ static void refusals_say_where(void **state)
                 "f.yaml:2:4: not valid UTF-8 text: invalid leading UTF-8 octet");
 }
 
-static void depth_is_limited(void **state)
+static void depth_is_limited(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf deep = STRBUF_INIT(YAML_BYTES_MAX);
     for (size_t i = 0; i < YAML_DEPTH_MAX; i++) {
         strbuf_addc(&deep, '[');
@@ -181,12 +175,11 @@ static void depth_is_limited(void **state)
     check_error(strbuf_cstr(&deep), "f.yaml:1:33: nested deeper than 32 levels");
 }
 
-static void size_is_limited(void **state)
+static void size_is_limited(void **)
 {
-    UNUSED(state);
     AUTO_FREE char *text = mem_alloc(YAML_BYTES_MAX + 1);
     memset(text, ' ', YAML_BYTES_MAX + 1);
-    struct err err = { 0 };
+    struct err err = {};
     struct yaml_node *root = NULL;
     assert_code(yaml_parse(text, YAML_BYTES_MAX + 1, "f", &root, &err), ERR_TOOBIG);
 }
@@ -200,9 +193,8 @@ static void check_kind(const char *text, enum yaml_scalar_kind kind)
     }
 }
 
-static void scalars_follow_yaml_1_2(void **state)
+static void scalars_follow_yaml_1_2(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         enum yaml_scalar_kind kind;
@@ -250,9 +242,8 @@ static void scalars_follow_yaml_1_2(void **state)
     }
 }
 
-static void values_are_read_by_kind(void **state)
+static void values_are_read_by_kind(void **)
 {
-    UNUSED(state);
     AUTO_YAML struct yaml_node *root = parse(
         "[12, 0x1F, 1e-3, -.inf, true, word, 9223372036854775808, 1e999, '5', 010]");
     int64_t i = 0;
@@ -293,9 +284,8 @@ static void check_equal(const char *a, const char *b, bool equal)
     assert_int_equal(yaml_equal(y, x), equal);
 }
 
-static void equality_is_by_meaning(void **state)
+static void equality_is_by_meaning(void **)
 {
-    UNUSED(state);
     check_equal("{a: 1e-3, b: [x, y]}", "b: ['x', \"y\"]\na: 0.001\n", true);
     check_equal("{a: 1}", "{a: 1, b: 2}", false);
     check_equal("{a: 1}", "{b: 1}", false);

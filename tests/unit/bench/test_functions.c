@@ -18,7 +18,7 @@ check_row(const struct function *function, const struct space *space, const json
 {
     double *AUTO_FREE x = mem_alloc_array(function->dims, sizeof *x);
     double *AUTO_FREE pruned = mem_alloc_array(function->dims, sizeof *x);
-    struct err err = { 0 };
+    struct err err = {};
     const json_t *values = NULL;
     double value = 0;
     assert_ok(json_get_array(row, "x", "", &values, &err), &err);
@@ -37,10 +37,9 @@ check_row(const struct function *function, const struct space *space, const json
     assert_near(function->value(x), value, 1e-12 * fmax(1, fabs(value)));
 }
 
-static void values_agree(void **state)
+static void values_agree(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(JSON_BYTES_MAX);
     json_t *AUTO_JSON doc = NULL;
     assert_ok(fsx_read_file(GOLDEN "/functions.json", &text, &err), &err);

@@ -34,9 +34,8 @@ static const char *const others[] = {
     "'",    "it's",  "''",  "'quoted'", "\"x\"", "a-b",    "\xc3\xa9", " x", "1-2",
 };
 
-static void test_marks(void **state)
+static void test_marks(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(formulas); i++) {
         assert_true(cell_text_needs_mark(str_from(formulas[i])));
     }
@@ -61,16 +60,15 @@ static void expect_back(const char *text)
     AUTO_JSON json_t *rows = json_array();
     AUTO_CSV_TABLE struct csv_table back = { .rows = NULL };
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(10000);
-    struct err err = { 0 };
+    struct err err = {};
     json_push(rows, row_of(text));
     output_rows(rows, NULL, 0, OUTPUT_CSV, 0, &out);
     assert_ok(csv_parse(strbuf_str(&out), NULL, '\0', &back, &err), &err);
     assert_true(json_equal(rows, back.rows));
 }
 
-static void test_reads_back(void **state)
+static void test_reads_back(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(formulas); i++) {
         expect_back(formulas[i]);
     }
@@ -79,9 +77,8 @@ static void test_reads_back(void **state)
     expect_back("a=1");
 }
 
-static void test_files(void **state)
+static void test_files(void **)
 {
-    UNUSED(state);
     static const struct {
         enum output_format format;
         const char *expected;

@@ -11,8 +11,8 @@
 static void expect_rows(const char *text, const char *want)
 {
     struct csv_table table = { .rows = NULL };
-    struct map_str known = { 0 };
-    struct err err = { 0 };
+    struct map_str known = {};
+    struct err err = {};
     map_str_set(&known, str_from("a"), NULL);
     map_str_set(&known, str_from("b"), NULL);
     assert_ok(csv_parse(str_from(text), &known, '\0', &table, &err), &err);
@@ -23,9 +23,8 @@ static void expect_rows(const char *text, const char *want)
     map_str_fini(&known);
 }
 
-static void cells_stay_as_they_are(void **state)
+static void cells_stay_as_they_are(void **)
 {
-    UNUSED(state);
     expect_rows(
         "a,b,c\n1,.50,x\n007,,true\n",
         "[{\"a\":\"1\",\"b\":\".50\",\"c\":\"x\"},{\"a\":\"007\",\"c\":\"true\"}]");
@@ -35,9 +34,8 @@ static void cells_stay_as_they_are(void **state)
     expect_rows("a", "[]");
 }
 
-static void header_is_found(void **state)
+static void header_is_found(void **)
 {
-    UNUSED(state);
     static const char want[] = "[{\"a\":\"1\",\"b\":\"2,5\"}]";
     static const char *const texts[] = {
         "a;b\n1;2,5\n",
@@ -59,9 +57,8 @@ static void header_is_found(void **state)
     expect_rows("a\tb\n\"x\t\"y\"\n", "[{\"a\":\"\\\"x\",\"b\":\"y\"}]");
 }
 
-static void tables_below_each_other_have_a_header_each(void **state)
+static void tables_below_each_other_have_a_header_each(void **)
 {
-    UNUSED(state);
     expect_rows("a,c\n1,2\na,b\n3,4\n",
                 "[{\"a\":\"1\",\"c\":\"2\"},{\"a\":\"3\",\"b\":\"4\"}]");
     expect_rows("a,b\n1,2\na,b\n3,4\n\nb,c,a\n5,6,7\n",
@@ -69,9 +66,8 @@ static void tables_below_each_other_have_a_header_each(void **state)
                 "{\"b\":\"5\",\"c\":\"6\",\"a\":\"7\"}]");
 }
 
-static void wrong_tables_say_where(void **state)
+static void wrong_tables_say_where(void **)
 {
-    UNUSED(state);
     static const char *const cases[][2] = {
         { "a,a\n1,2\n", "line 1: duplicate column 'a'" },
         { "a,b\n1\n2,3,4\n", "line 3: more cells than columns, starting at '4'" },
@@ -81,7 +77,7 @@ static void wrong_tables_say_where(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct csv_table table = { .rows = NULL };
-        struct err err = { 0 };
+        struct err err = {};
         assert_code(csv_parse(str_from(cases[i][0]), NULL, '\0', &table, &err),
                     ERR_INVALID);
         assert_memory_equal(err.msg, cases[i][1], strlen(cases[i][1]));

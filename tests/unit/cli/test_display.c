@@ -4,9 +4,8 @@
 
 #include "cli/term/term.h"
 
-static void test_width(void **state)
+static void test_width(void **)
 {
-    UNUSED(state);
     assert_int_equal(display_width(str_from("")), 0);
     assert_int_equal(display_width(str_from("lr")), 2);
     assert_int_equal(display_width(str_from("\xce\xb1\xce\xb2")), 2);
@@ -26,9 +25,8 @@ static void assert_padded(const char *text, size_t columns, bool right, const ch
     assert_string_equal(strbuf_cstr(&padded), out);
 }
 
-static void test_pad(void **state)
+static void test_pad(void **)
 {
-    UNUSED(state);
     assert_padded("ab", 4, false, "ab  ");
     assert_padded("ab", 4, true, "  ab");
     assert_padded("abcde", 4, false, "abc\xe2\x80\xa6");

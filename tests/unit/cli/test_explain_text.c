@@ -12,7 +12,7 @@
 static void print(const char *json, struct strbuf *out)
 {
     AUTO_JSON json_t *found = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(json_parse(json, strlen(json), &found, &err), &err);
     explain_print(found, (struct wall){ NOW_MS }, out);
 }
@@ -88,9 +88,8 @@ static const struct {
       "SOMETHING_NEW: of tomorrow\n" },
 };
 
-static void test_events(void **state)
+static void test_events(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(event_cases); i++) {
         AUTO_STRBUF struct strbuf json = STRBUF_INIT(4096);
         AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
@@ -104,9 +103,8 @@ static void test_events(void **state)
     }
 }
 
-static void test_ask_tell_runs_nowhere(void **state)
+static void test_ask_tell_runs_nowhere(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     print("{\"kind\":\"trial\",\"name\":\"s/1\",\"state\":\"running\",\"events\":[{"
           "\"time\":1,\"kind\":\"ASSIGNED\",\"attempt\":1,\"agent\":\"ask-tell\","
@@ -115,9 +113,8 @@ static void test_ask_tell_runs_nowhere(void **state)
     assert_says(&out, "attempt 1 returned by an ask request\n");
 }
 
-static void test_long_histories_are_cut(void **state)
+static void test_long_histories_are_cut(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf json = STRBUF_INIT(64 * 1024);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(64 * 1024);
     strbuf_adds(&json, "{\"kind\":\"trial\",\"name\":\"s/1\",\"state\":\"queued\","
@@ -154,9 +151,8 @@ static void test_reasons_of_another_state(void **state)
 #undef FOUND
 }
 
-static void test_a_sweep(void **state)
+static void test_a_sweep(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     print(
         "{\"kind\":\"sweep\",\"name\":\"s\",\"state\":\"running\",\"now\":{\"sweep\":{"
@@ -181,9 +177,8 @@ static void test_a_sweep(void **state)
                 "agents    a: 3 of 4 slots taken, 2 by this sweep; shutting down\n");
 }
 
-static void test_an_agent_set_aside(void **state)
+static void test_an_agent_set_aside(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     print(
         "{\"kind\":\"sweep\",\"name\":\"s\",\"state\":\"running\",\"now\":{\"sweep\":{"
@@ -200,9 +195,8 @@ static void test_an_agent_set_aside(void **state)
     assert_says(&out, "gets one attempt at a time");
 }
 
-static void test_what_edits_and_users_made_of_a_trial(void **state)
+static void test_what_edits_and_users_made_of_a_trial(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     print("{\"kind\":\"trial\",\"name\":\"s/"
           "1\",\"state\":\"running\",\"now\":{\"sweep\":{"
@@ -217,9 +211,8 @@ static void test_what_edits_and_users_made_of_a_trial(void **state)
     assert_says(&out, "files     its checkpoint is on agent 'a'\n");
 }
 
-static void test_output_of_a_trial_is_cleaned(void **state)
+static void test_output_of_a_trial_is_cleaned(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     print("{\"kind\":\"trial\",\"name\":\"s/1\",\"state\":\"failed\",\"now\":{},"
           "\"log_tail\":{\"attempt\":2,\"text\":\"one\\n\\n\\u001b[31mred\\n\"}}",

@@ -53,51 +53,11 @@ parse(struct line *line, const char *text, struct opts *opts, struct err *err)
     return parse_command(&verb, line, text, opts, err);
 }
 
-static void test_released_abbreviations(void **state)
+static void test_takes(void **)
 {
-    static const struct {
-        const char *command, *text;
-        enum opt_id id;
-        const char *value; /* NULL: the line is refused */
-    } cases[] = {
-        { "run", "a --max 3 -q b", OPT_MAX_JOBS, "3" },
-        { "run", "--max=3 a b", OPT_MAX_JOBS, "3" },
-        { "run", "a -q b --m 1GiB", OPT_MEMORY, "1GiB" },
-        { "run", "a b --max", OPT_MAX_JOBS, NULL },
-        { "run", "a b --h x", OPT_HOME, NULL },
-        { "models", "a b --lab y", OPT_LABEL, "y" },
-        { "models", "a b --labels y", OPT_LABELS, "y" },
-        { "score", "a b --keep", OPT_KEEP_GOING, "" },
-        { "score", "a --keep b", OPT_KEEP_GOING, "" },
-        { "score", "a b --keep -o out", OPT_OUTPUT, "out" },
-        { "score", "a --keep profile b", OPT_KEEP, "profile" },
-        { "score", "a b --keep=other", OPT_KEEP, "other" },
-    };
-    UNUSED(state);
-    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct line line;
-        struct opts opts;
-        struct err err = { 0 };
-        const struct verb *command = commands_find(cases[i].command);
-        enum err_code code = parse_command(command, &line, cases[i].text, &opts, &err);
-        if (cases[i].value == NULL) {
-            assert_int_equal(code, ERR_USAGE);
-            continue;
-        }
-        assert_ok(code, &err);
-        assert_string_equal(opts.values[cases[i].id], cases[i].value);
-        assert_int_equal(opts.args_len, 2);
-        assert_string_equal(opts.args[0], "a");
-        assert_string_equal(opts.args[1], "b");
-    }
-}
-
-static void test_takes(void **state)
-{
-    UNUSED(state);
     struct line line;
     struct opts opts;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(parse(&line, "--home h last/1 -ojson --tree key", &opts, &err), &err);
     assert_string_equal(opts.values[OPT_HOME], "h");
     assert_string_equal(opts.values[OPT_OUTPUT], "json");
@@ -118,15 +78,14 @@ static void refused(const char *words, const char *message)
 {
     struct line line;
     struct opts opts = { .args_len = 77 };
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(parse(&line, words, &opts, &err), ERR_USAGE);
     assert_string_equal(err.msg, message);
     assert_int_equal(opts.args_len, 77);
 }
 
-static void test_refuses(void **state)
+static void test_refuses(void **)
 {
-    UNUSED(state);
     refused("a --hoem=x", "look: unknown option '--hoem', did you mean '--home'?");
     refused("a --quark", "look: unknown option '--quark', see winnow look --help");
     refused("a -x", "look: unknown option '-x', see winnow look --help");
@@ -139,12 +98,11 @@ static void test_refuses(void **state)
     refused("a --follow", "look: unknown option '--follow', see winnow look --help");
 }
 
-static void test_values(void **state)
+static void test_values(void **)
 {
-    UNUSED(state);
     struct line line;
     struct opts opts;
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t n = 5;
     int64_t ms = 7;
     struct opt_reader r = { .opts = &opts, .err = &err };
@@ -178,9 +136,8 @@ static void test_values(void **state)
     assert_int_equal(ms, 1500);
 }
 
-static void test_help(void **state)
+static void test_help(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     opt_help(&verb, &out);
     const char *text = strbuf_cstr(&out);
@@ -194,8 +151,9 @@ static void test_help(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_takes),   TEST(test_released_abbreviations),
-        TEST(test_refuses), TEST(test_values),
+        TEST(test_takes),
+        TEST(test_refuses),
+        TEST(test_values),
         TEST(test_help),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,15 +27,14 @@ static void assert_rows(const char *json,
 {
     AUTO_JSON json_t *rows = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(64 * 1024);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(json_parse(json, strlen(json), &rows, &err), &err);
     output_rows(rows, columns, ARRAY_LEN(columns), format, width, &out);
     assert_string_equal(strbuf_cstr(&out), expected);
 }
 
-static void test_table(void **state)
+static void test_table(void **)
 {
-    UNUSED(state);
     assert_rows(
         rows_text, OUTPUT_TABLE, 0,
         "trial  state        value   x  kernel  a.b    time                 id        "
@@ -48,17 +47,15 @@ static void test_table(void **state)
     assert_rows("[]", OUTPUT_TABLE, 0, "trial  state  value  never  time  id  cause\n");
 }
 
-static void test_table_cut(void **state)
+static void test_table_cut(void **)
 {
-    UNUSED(state);
     assert_rows(rows_text, OUTPUT_TABLE, 16,
                 "trial  state   \xe2\x80\xa6\n    0  finished\xe2\x80\xa6\n"
                 "   11  failed  \xe2\x80\xa6\n");
 }
 
-static void test_csv(void **state)
+static void test_csv(void **)
 {
-    UNUSED(state);
     assert_rows(rows_text, OUTPUT_CSV, 0,
                 "number,state,params.x,params.kernel,params.a.b,value,time,id,cause\n"
                 "0,finished,1,rbf,,0.123456789,1767225600000,0123456789abcdef,\n"
@@ -66,9 +63,8 @@ static void test_csv(void **state)
     assert_rows("[]", OUTPUT_CSV, 0, "number,state,value,never,time,id,cause\n");
 }
 
-static void test_tsv(void **state)
+static void test_tsv(void **)
 {
-    UNUSED(state);
     assert_rows(
         rows_text, OUTPUT_TSV, 0,
         "number\tstate\tparams.x\tparams.kernel\tparams.a.b\tvalue\ttime\tid\tcause\n"
@@ -76,22 +72,20 @@ static void test_tsv(void **state)
         "11\tfailed\t20\t\ta,\"b\"\t\t\t\ttwo lines and tab\n");
 }
 
-static void test_json(void **state)
+static void test_json(void **)
 {
-    UNUSED(state);
     assert_rows("[{\"b\":1,\"a\":\"NaN\"}]", OUTPUT_JSON, 0,
                 "[\n  {\n    \"b\": 1,\n    \"a\": \"NaN\"\n  }\n]\n");
 }
 
-static void test_object(void **state)
+static void test_object(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *object = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     static const char text[] =
         "{\"name\":\"g\",\"trials\":{\"queued\":3},\"end_time\":0,\"list\":[1],"
         "\"nothing\":null,\"text\":\"a: 1\\nb: 2\\n\"}";
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(json_parse(text, strlen(text), &object, &err), &err);
     output_object(object, OUTPUT_TABLE, &out);
     assert_string_equal(strbuf_cstr(&out), "name           g\n"
@@ -102,11 +96,10 @@ static void test_object(void **state)
                                            "    b: 2\n");
 }
 
-static void test_format(void **state)
+static void test_format(void **)
 {
-    UNUSED(state);
     struct opts opts = { .args_len = 0 };
-    struct err err = { 0 };
+    struct err err = {};
     enum output_format format = OUTPUT_TSV;
     assert_ok(output_format_get(&opts, &format, &err), &err);
     assert_int_equal(format, OUTPUT_TABLE);

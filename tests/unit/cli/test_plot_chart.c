@@ -17,9 +17,8 @@ static void assert_picture(const struct chart *chart, const char *expected)
     assert_string_equal(strbuf_cstr(&out), expected);
 }
 
-static void test_marks(void **state)
+static void test_marks(void **)
 {
-    UNUSED(state);
     AUTO_CHART struct chart chart = chart_new(ascii, scale_numbers(0, 10, false),
                                               scale_numbers(0, 1, false), 24, 7);
     chart_mark(&chart, 0, 0, 'o', INK_PLAIN);
@@ -36,9 +35,8 @@ static void test_marks(void **state)
                            "     0        5       10\n");
 }
 
-static void test_crowd(void **state)
+static void test_crowd(void **)
 {
-    UNUSED(state);
     AUTO_CHART struct chart chart = chart_new(ascii, scale_numbers(0, 10, false),
                                               scale_numbers(0, 1, false), 20, 5);
     for (int i = 0; i < 300; i++) {
@@ -51,9 +49,8 @@ static void test_crowd(void **state)
                            "   0       5      10\n");
 }
 
-static void test_lines_of_dots(void **state)
+static void test_lines_of_dots(void **)
 {
-    UNUSED(state);
     AUTO_CHART struct chart chart = chart_new(braille, scale_numbers(0, 1, false),
                                               scale_numbers(0, 1, false), 20, 5);
     chart_line(&chart, &(struct chart_line){ 0, 0, 1, 1, '*', INK_PLAIN, false });
@@ -64,9 +61,8 @@ static void test_lines_of_dots(void **state)
                            "   0      0.5      1\n");
 }
 
-static void test_log_and_choices(void **state)
+static void test_log_and_choices(void **)
 {
-    UNUSED(state);
     static const char *const items[] = { "sgd", "\xe5\xad\xa6\xe7\xbf\x92", "adam" };
     AUTO_CHART struct chart chart =
         chart_new(ascii, scale_items(items, 3), scale_numbers(0.01, 100, true), 30, 7);
@@ -80,9 +76,8 @@ static void test_log_and_choices(void **state)
                            "         sgd    学習    adam  \n");
 }
 
-static void test_ticks_are_round(void **state)
+static void test_ticks_are_round(void **)
 {
-    UNUSED(state);
     double ticks[SCALE_TICKS_MAX];
     struct scale scale = scale_numbers(0.13, 0.97, false);
     assert_int_equal(scale_ticks(&scale, 5, ticks), 4);
@@ -106,9 +101,8 @@ assert_put(const char *text, size_t cells, unsigned side, const char *expected)
     assert_string_equal(strbuf_cstr(&out), expected);
 }
 
-static void test_texts_of_any_script(void **state)
+static void test_texts_of_any_script(void **)
 {
-    UNUSED(state);
     assert_int_equal(display_width(str_from("\xe5\xad\xa6\xe7\xbf\x92")), 4);
     assert_int_equal(display_width(str_from("e\xcc\x81t\xc3\xa9")), 3);
     assert_int_equal(display_width(str_from("\xff")), 1);

@@ -17,9 +17,8 @@ assert_line(const struct progress_view *view, int64_t after_ms, const char *expe
     assert_string_equal(strbuf_cstr(&out), expected);
 }
 
-static void test_line(void **state)
+static void test_line(void **)
 {
-    UNUSED(state);
     struct progress_view view = { .name = "g", .total = 50 };
     view.counts[TRIAL_RUNNING] = 2;
     assert_line(&view, 0, "g: 0/50 done, 2 running");
@@ -43,14 +42,13 @@ static void test_line(void **state)
         "paused");
 }
 
-static void test_from_json(void **state)
+static void test_from_json(void **)
 {
-    UNUSED(state);
     static const char text[] =
         "{\"name\":\"g\",\"state\":\"paused\",\"best\":\"-Infinity\","
         "\"trials\":{\"queued\":1,\"running\":2,\"finished\":3}}";
     AUTO_JSON json_t *answer = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     struct progress_view view;
     assert_ok(json_parse(text, strlen(text), &answer, &err), &err);
     progress_from_json(answer, &view);

@@ -4,15 +4,14 @@
 
 #include "cli/serve/internal.h"
 
-static void test_line(void **state)
+static void test_line(void **)
 {
     struct score_progress progress = { .name = "a.csv",
                                        .size = 1000,
-                                       .start = { 0 },
+                                       .start = {},
                                        .first = { .rows = 100, .bytes = 200 } };
     struct mono now = { (int64_t)2000 * 1000 * 1000 };
     AUTO_STRBUF struct strbuf line = STRBUF_INIT(500);
-    UNUSED(state);
     score_progress_line(
         &progress, (struct pipeline_stats){ .rows = 300, .refused = 2, .bytes = 600 },
         now, &line);

@@ -11,7 +11,7 @@
 static json_t *parse(const char *text)
 {
     json_t *value = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(json_parse(text, strlen(text), &value, &err), &err);
     return value;
 }
@@ -29,9 +29,8 @@ static void assert_put(int width, const char *text, const char *expected)
     assert_string_equal(strbuf_cstr(&out), expected);
 }
 
-static void test_canvas(void **state)
+static void test_canvas(void **)
 {
-    UNUSED(state);
     assert_put(5, "abc", "abc  |\n");
     assert_put(5, "abcdef", "abcd…|\n");
     /* Two columns each; half a sign is none. */
@@ -50,9 +49,8 @@ static void test_canvas(void **state)
     assert_put(0, "a", "|\n");
 }
 
-static void test_canvas_edges(void **state)
+static void test_canvas_edges(void **)
 {
-    UNUSED(state);
     AUTO_CANVAS struct canvas canvas = { .rows = 0 };
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1024);
     canvas_init(&canvas, 2, 4);
@@ -66,9 +64,8 @@ static void test_canvas_edges(void **state)
     assert_string_equal(strbuf_cstr(&out), " x本\n  ab\n");
 }
 
-static void test_layout(void **state)
+static void test_layout(void **)
 {
-    UNUSED(state);
     for (int rows = 1; rows < 80; rows++) {
         for (int cols = 1; cols < 200; cols += 13) {
             struct top_layout is = top_layout(rows, cols, 5);
@@ -83,9 +80,8 @@ static void test_layout(void **state)
 
 /* ---- how it went ---- */
 
-static void test_trend(void **state)
+static void test_trend(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *columns = parse(
         "{\"state\": [\"finished\", \"pruned\", \"failed\", \"finished\", \"running\"],"
         " \"value\": [0.5, 0.1, null, 0.25, null],"
@@ -158,9 +154,8 @@ static enum top_effect keys(struct top_model *model, const char *text)
     return answer;
 }
 
-static void test_filter(void **state)
+static void test_filter(void **)
 {
-    UNUSED(state);
     struct top_model model;
     struct top_request request;
     begin(&model);
@@ -182,9 +177,8 @@ static void test_filter(void **state)
     top_model_fini(&model);
 }
 
-static void test_steer(void **state)
+static void test_steer(void **)
 {
-    UNUSED(state);
     struct top_model model;
     struct top_request request;
     begin(&model);
@@ -210,9 +204,8 @@ static void test_steer(void **state)
     top_model_fini(&model);
 }
 
-static void test_pages(void **state)
+static void test_pages(void **)
 {
-    UNUSED(state);
     struct top_model model;
     struct top_request request;
     begin(&model);
@@ -236,9 +229,8 @@ static void test_pages(void **state)
     top_model_fini(&model);
 }
 
-static void test_log(void **state)
+static void test_log(void **)
 {
-    UNUSED(state);
     struct top_model model;
     AUTO_CANVAS struct canvas canvas = { .rows = 0 };
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(100000);
@@ -269,9 +261,8 @@ static void test_log(void **state)
 }
 
 /* Every page on a terminal of any size. */
-static void test_sizes(void **state)
+static void test_sizes(void **)
 {
-    UNUSED(state);
     struct top_model model;
     begin(&model);
     for (int rows = 0; rows < 60; rows += rows < 24 ? 1 : 9) {

@@ -64,7 +64,7 @@ static void expect(const char *name, const char *want)
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(HELP_BYTES_MAX);
     struct strbuf AUTO_STRBUF got = STRBUF_INIT(HELP_BYTES_MAX);
     struct settings AUTO_SETTINGS settings;
-    struct err err = { 0 };
+    struct err err = {};
     char path[1024];
     (void)snprintf(path, sizeof path, "%s/%s.txt", FIXTURES, name);
     settings_init(&settings);
@@ -83,9 +83,8 @@ static void expect(const char *name, const char *want)
     assert_string_equal(strbuf_cstr(&got), want);
 }
 
-static void lists_of_argparse(void **state)
+static void lists_of_argparse(void **)
 {
-    UNUSED(state);
     expect("argparse", "--help? any | show this help message and exi\n"
                        "--lr= any | initial learning rate\n"
                        "--batch-size= any 64 | input batch size for training,\n"
@@ -104,9 +103,8 @@ static void lists_of_argparse(void **state)
                        "needs data\n");
 }
 
-static void lists_of_argparse_defaults(void **state)
+static void lists_of_argparse_defaults(void **)
 {
-    UNUSED(state);
     expect("argparse-defaults",
            "--help? any | show this help message and exi\n"
            "--lr= any 0.1 | initial learning rate\n"
@@ -126,9 +124,8 @@ static void lists_of_argparse_defaults(void **state)
            "needs data\n");
 }
 
-static void lists_of_click(void **state)
+static void lists_of_click(void **)
 {
-    UNUSED(state);
     expect("click", "--lr= float 0.1 | Learning rate.\n"
                     "--layers= int 1..8 | Layers.\n"
                     "--dropout= float 0.2 0..1\n"
@@ -141,9 +138,8 @@ static void lists_of_click(void **state)
                     "needs OUT\n");
 }
 
-static void lists_of_typer(void **state)
+static void lists_of_typer(void **)
 {
-    UNUSED(state);
     expect("typer", "--lr= float 0.1\n"
                     "--batch-size= int 32 1.. | Batch\n"
                     "--opt= any adam {adam,sgd}\n"
@@ -151,9 +147,8 @@ static void lists_of_typer(void **state)
                     "--help? any | Show this message and exit.\n");
 }
 
-static void lists_of_typer_colours(void **state)
+static void lists_of_typer_colours(void **)
 {
-    UNUSED(state);
     expect("typer-colours", "--lr= float 0.1\n"
                             "--batch-size= int 32 1.. | Batch\n"
                             "--opt= any adam {adam,sgd}\n"
@@ -161,9 +156,8 @@ static void lists_of_typer_colours(void **state)
                             "--help? any | Show this message and exit.\n");
 }
 
-static void lists_of_absl(void **state)
+static void lists_of_absl(void **)
 {
-    UNUSED(state);
     expect("absl", "--batch_size= int 64 | batch size\n"
                    "--data= any | where the data is\n"
                    "--hidden= any 64,32 | units\n"
@@ -172,9 +166,8 @@ static void lists_of_absl(void **state)
                    "--optimizer= any adam {adam,sgd} | which\n");
 }
 
-static void lists_of_jsonargparse(void **state)
+static void lists_of_jsonargparse(void **)
 {
-    UNUSED(state);
     expect("jsonargparse", "--help? any | Show this help message and exi\n"
                            "--config= any | Path to a configuration file.\n"
                            "--print_config= any | Print the configuration after \n"
@@ -185,9 +178,8 @@ static void lists_of_jsonargparse(void **state)
                            "--data= any\n");
 }
 
-static void lists_of_hydra(void **state)
+static void lists_of_hydra(void **)
 {
-    UNUSED(state);
     expect("hydra", "model.hiddenplain int 64\n"
                     "model.layersplain int 2\n"
                     "lrplain float 0.1\n"
@@ -199,9 +191,8 @@ static void lists_of_hydra(void **state)
                     "nesterovplain bool false\n");
 }
 
-static void lists_of_r_optparse(void **state)
+static void lists_of_r_optparse(void **)
 {
-    UNUSED(state);
     expect("r-optparse", "--lr= any 0.1 | learning rate\n"
                          "--trees= any | number of trees\n"
                          "--kernel= any | kernel\n"
@@ -209,18 +200,16 @@ static void lists_of_r_optparse(void **state)
                          "--help? any | Show this help message and exi\n");
 }
 
-static void lists_of_cxxopts(void **state)
+static void lists_of_cxxopts(void **)
 {
-    UNUSED(state);
     expect("cxxopts", "--lr= any 0.1 | Learning rate\n"
                       "--hidden= any 64 | Units\n"
                       "--nesterov? any | Use it\n"
                       "--help? any | Print usage\n");
 }
 
-static void lists_of_cli11(void **state)
+static void lists_of_cli11(void **)
 {
-    UNUSED(state);
     expect("cli11", "--help? any | Print this help message and ex\n"
                     "--lr= float 0.1 | Learning rate\n"
                     "--hidden= int 64 required | Units\n"
@@ -229,9 +218,8 @@ static void lists_of_cli11(void **state)
                     "--nesterov? any | Use it\n");
 }
 
-static void lists_of_boost(void **state)
+static void lists_of_boost(void **)
 {
-    UNUSED(state);
     expect("boost", "--help? any | produce help\n"
                     "--lr= any 0.10000000000000001 | learning rate\n"
                     "--hidden= any 64 | units\n"
@@ -239,26 +227,23 @@ static void lists_of_boost(void **state)
                     "--nesterov? any | use it\n");
 }
 
-static void lists_of_absl_cpp(void **state)
+static void lists_of_absl_cpp(void **)
 {
-    UNUSED(state);
     expect("absl-cpp", "--hidden= any 64 | units\n"
                        "--lr= any 0.1 | learning rate\n"
                        "--nesterov= bool false | use it\n");
 }
 
-static void lists_of_gflags(void **state)
+static void lists_of_gflags(void **)
 {
-    UNUSED(state);
     expect("gflags", "-data= text | folder\n"
                      "-hidden= int 64 | number of units in the hidden \n"
                      "-lr= float 0.10000000000000001 | learning rate\n"
                      "-nesterov= bool false | use it\n");
 }
 
-static void lists_of_liblinear(void **state)
+static void lists_of_liblinear(void **)
 {
-    UNUSED(state);
     expect("liblinear", "-s  any 1 | set type of solver\n"
                         "-c  any 1 | set the parameter C\n"
                         "-p  any 0.1 | set the epsilon in loss functi\n"

@@ -29,7 +29,7 @@ static struct spec_file file_of(const char *body, const char *set)
 {
     struct spec_file file = { .text = mem_printf(HEAD "%s\n", body),
                               .source = mem_strdup("f") };
-    struct err err = { 0 };
+    struct err err = {};
     assert_true(set == NULL || spec_override_apply(&file.text, set, &err) == ERR_OK);
     file.text_len = strlen(file.text);
     return file;
@@ -41,7 +41,7 @@ static char *describe_file(const char *body, const char *set)
     AUTO_SPEC_FILE struct spec_file file = file_of(body, set);
     AUTO_MATRIX struct sweep_matrix matrix = { .len = 0 };
     AUTO_JSON json_t *plan = json_object();
-    struct err err = { 0 };
+    struct err err = {};
     if (matrix_file_read(&file, note_warning, &matrix, &err) != ERR_OK
         || matrix_preview(&file, &matrix, plan, &err) != ERR_OK) {
         strbuf_adds(&seen, err.msg);
@@ -87,8 +87,7 @@ static const struct {
     { "command: t {d}\nmatrix: {d: [a, b, c]}\nforbid: [d == c]", "matrix.d=[a]", "p.a 1 t a|" },
     { "command: t {d}\nmatrix: {d: [a, b]}", "matrix.d=[b, z]", "p.b 1 t b|p.z 1 t z|" },
     { "command: t\nmatrix: {m: {a: {}, b: {command: u}}}", "matrix.m=b", "p.b 1 u|" },
-    { "matrix: {m: [a]}\ncommand: GPU=0 t {m}", NULL,
-      "f:4:10: 'GPU=0' is taken for the program, since no shell sets variables; put 'env' in front|p.a 1 GPU=0 t a|" },
+    { "matrix: {m: [a]}\ncommand: GPU=0 t {m}", NULL, "p.a 1 env GPU=0 t a|" },
     { "matrix: {m: {a: {}, b: {}}}\ncommand: t {m} ~", NULL,
       "f:4:16: '~' is passed literally, since no shell expands ~; write the full path|"
       "p.a 1 t a ~|p.b 1 t b ~|" },
@@ -116,18 +115,16 @@ static const struct {
 };
 /* clang-format on */
 
-static void test_cells(void **state)
+static void test_cells(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(valid); i++) {
         AUTO_FREE char *found = describe_file(valid[i].body, valid[i].set);
         assert_string_equal(found, valid[i].cells);
     }
 }
 
-static void test_mistakes(void **state)
+static void test_mistakes(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(invalid); i++) {
         AUTO_FREE char *found = describe_file(invalid[i].body, NULL);
         if (!str_starts(str_from(found), str_from(invalid[i].start))) {
@@ -135,15 +132,14 @@ static void test_mistakes(void **state)
         }
     }
     AUTO_FREE char *text = mem_strdup("matrix: {data: [a]}");
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(spec_override_apply(&text, "matrix.dta=[a]", &err), ERR_INVALID);
     assert_code(spec_override_apply(&text, "matrix.data=b", &err), ERR_INVALID);
     assert_non_null(strstr(err.msg, "--set 'matrix.data=[a, b]'"));
 }
 
-static void test_stable_texts(void **state)
+static void test_stable_texts(void **)
 {
-    UNUSED(state);
     AUTO_SPEC_FILE struct spec_file small =
         file_of("command: t {a} {b}\nmatrix: {a: [x.y], b: [z]}", NULL);
     AUTO_SPEC_FILE struct spec_file large =
@@ -152,7 +148,7 @@ static void test_stable_texts(void **state)
                 NULL);
     AUTO_MATRIX struct sweep_matrix before = { .len = 0 };
     AUTO_MATRIX struct sweep_matrix after = { .len = 0 };
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(matrix_file_read(&small, NULL, &before, &err), ERR_OK);
     assert_code(matrix_file_read(&large, NULL, &after, &err), ERR_OK);
     assert_int_equal(after.len, 16);
@@ -162,9 +158,8 @@ static void test_stable_texts(void **state)
                         strstr(after.cells[9].text, "seed"));
 }
 
-static void test_labels_in_config(void **state)
+static void test_labels_in_config(void **)
 {
-    UNUSED(state);
     const struct matrix_input input = { .text = HEAD "matrix: {m: {a: {}}, v: {b: {}}}",
                                         .source = "f",
                                         .config_names = STR_LIT("v.x\0m\0") };
@@ -173,9 +168,8 @@ static void test_labels_in_config(void **state)
     assert_non_null(strstr(matrix.cells[0].text, "params: {m: a}\n"));
 }
 
-static void test_suggestion(void **state)
+static void test_suggestion(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *body;
         bool suggests;
@@ -231,7 +225,7 @@ static struct sweep_spec *cell_of(const char *command, const struct sweep_spec *
     AUTO_SPEC_FILE struct spec_file own = { .text = NULL };
     AUTO_MATRIX struct sweep_matrix matrix = { .len = 0 };
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(matrix_file_read(&file, NULL, &matrix, &err), &err);
     AUTO_FREE char *text = stored != NULL ? matrix_cell_rebase(matrix.cells, stored)
                                           : mem_strdup(matrix.cells->text);
@@ -239,9 +233,8 @@ static struct sweep_spec *cell_of(const char *command, const struct sweep_spec *
     return spec;
 }
 
-static void test_identities(void **state)
+static void test_identities(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(identities); i++) {
         AUTO_SWEEP_SPEC struct sweep_spec *a = cell_of(identities[i].a, NULL);
         AUTO_SWEEP_SPEC struct sweep_spec *b = cell_of(identities[i].b, NULL);
@@ -272,9 +265,8 @@ static size_t read_cells(const char *text, struct cell_match *out)
     return len;
 }
 
-static void test_matching(void **state)
+static void test_matching(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *stored, *file, *partners;
     } cases[] = {

@@ -8,7 +8,7 @@
 
 static void check_comes_back(const char *text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_YAML struct yaml_node *root = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     meta_text(&out, "before", text);
@@ -22,7 +22,7 @@ static void check_comes_back(const char *text)
     assert_int_equal(number, -7);
 }
 
-static void test_texts(void **state)
+static void test_texts(void **)
 {
     static const char *const texts[] = {
         "",
@@ -42,15 +42,13 @@ static void test_texts(void **state)
         /* ends of line and marks of byte order, which readers would change */
         "\xc2\x85 \u2028 \u2029 \uFEFF \uFFFE",
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         check_comes_back(texts[i]);
     }
 }
 
-static void test_members(void **state)
+static void test_members(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     AUTO_JSON json_t *object = json_pack("{s:s, s:i, s:[{s:s, s:s}]}", "a", "x", "b", 3,
                                          "c", "key", "k: 1", "value", "");

@@ -6,9 +6,8 @@
 #include "base/json_reader.h"
 #include "tests/lib/test.h"
 
-static void test_excerpt(void **state)
+static void test_excerpt(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *name, *line, *part;
     } cases[] = {
@@ -22,9 +21,8 @@ static void test_excerpt(void **state)
     }
 }
 
-static void test_alike(void **state)
+static void test_alike(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *names = json_object();
     json_put_bool(names, "loss", true);
     json_put_bool(names, "eval_loss", true);

@@ -30,7 +30,7 @@ static struct sweep_spec *spec_of(const char *param)
                                       .pruners = &pruner_registry_all,
                                       .command_optional = true };
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(sweep_spec_parse(&input, &spec, &err), &err);
     return spec;
 }
@@ -104,7 +104,7 @@ static json_t *through_csv(const struct space *space, size_t k)
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(10000);
     AUTO_STRBUF struct strbuf point = STRBUF_INIT(1000);
     struct csv_table table = { .rows = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     double x = (double)k;
     json_t *row = NULL;
     space_print_json(space, &x, &point);
@@ -124,7 +124,7 @@ static json_t *through_csv(const struct space *space, size_t k)
 static bool comes_back(const struct space *space, size_t k)
 {
     AUTO_JSON json_t *cell = through_csv(space, k);
-    struct err err = { 0 };
+    struct err err = {};
     double x = -1;
     enum err_code code = param_cell_read(space, 0, cell, DECIMAL_POINT, &x, &err);
     bool alone = is_alone(&space->params[0], k);
@@ -134,9 +134,8 @@ static bool comes_back(const struct space *space, size_t k)
     return alone;
 }
 
-static void choices_come_back(void **state)
+static void choices_come_back(void **)
 {
-    UNUSED(state);
     size_t back = 0;
     for (uint64_t seed = 0; seed < 1000; seed++) {
         struct rng rng = rng_stream(seed, 0, STR_LIT("cell"), RNG_TEST);
@@ -157,7 +156,7 @@ static void expect_read(const char *param, const char *text, double want)
 {
     AUTO_SWEEP_SPEC struct sweep_spec *spec = spec_of(param);
     AUTO_JSON json_t *cell = json_string(text);
-    struct err err = { 0 };
+    struct err err = {};
     double x = -1;
     enum err_code code = param_cell_read(spec->space, 0, cell, DECIMAL_POINT, &x, &err);
     if (want < 0 ? code != ERR_INVALID || strstr(err.msg, "'x'") == NULL
@@ -166,9 +165,8 @@ static void expect_read(const char *param, const char *text, double want)
     }
 }
 
-static void others_are_understood(void **state)
+static void others_are_understood(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *param, *cell;
         double want;
@@ -198,9 +196,8 @@ static void others_are_understood(void **state)
 }
 
 /* Marks between digits are read where they can only mean one thing. */
-static void numbers_are_read_in_whole(void **state)
+static void numbers_are_read_in_whole(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         enum decimal decimal;

@@ -21,28 +21,25 @@ static bool decide(struct route *route, int64_t second, enum link link)
     return route->uses_tunnel;
 }
 
-static void test_direct_comes_first(void **state)
+static void test_direct_comes_first(void **)
 {
-    UNUSED(state);
-    struct route route = { 0 };
+    struct route route = {};
     assert_false(decide(&route, 1, TUNNEL_OPEN));
     assert_false(decide(&route, 2, CONNECTED));
     assert_false(decide(&route, 500, DOWN));
 }
 
-static void test_only_route_is_kept(void **state)
+static void test_only_route_is_kept(void **)
 {
-    UNUSED(state);
-    struct route route = { 0 };
+    struct route route = {};
     assert_true(decide(&route, 2, TUNNEL_OPEN));
     assert_true(decide(&route, 3, CONNECTED));
     assert_true(decide(&route, 500, DOWN));
 }
 
-static void test_restart_of_the_coordinator(void **state)
+static void test_restart_of_the_coordinator(void **)
 {
-    UNUSED(state);
-    struct route route = { 0 };
+    struct route route = {};
     assert_false(decide(&route, 100, CONNECTED));
     assert_false(decide(&route, 129, TUNNEL_OPEN));
     assert_true(decide(&route, 130, TUNNEL_OPEN));
@@ -52,9 +49,8 @@ static void test_restart_of_the_coordinator(void **state)
     assert_false(decide(&route, 231, DOWN));
 }
 
-static void test_awaited(void **state)
+static void test_awaited(void **)
 {
-    UNUSED(state);
     struct route route = { .since_ms = 5000 };
     assert_true(route_is_awaited(&route, 64999));
     assert_false(route_is_awaited(&route, 65000));

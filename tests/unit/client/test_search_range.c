@@ -32,9 +32,8 @@ static void expect(const char *flag,
     assert_string_equal(strbuf_cstr(&value), want);
 }
 
-static void rates_go_by_magnitudes(void **state)
+static void rates_go_by_magnitudes(void **)
 {
-    UNUSED(state);
     expect("--lr", SETTING_ANY, "0.1", "{float: [0.001, 1], scale: log}");
     expect("--learning-rate", SETTING_FLOAT, "3e-4",
            "{float: [3e-06, 0.03], scale: log}");
@@ -48,18 +47,16 @@ static void rates_go_by_magnitudes(void **state)
     expect("--wd", SETTING_FLOAT, "0.05", "{float: [0.0005, 1], scale: log}");
 }
 
-static void shares_stay_between_0_and_1(void **state)
+static void shares_stay_between_0_and_1(void **)
 {
-    UNUSED(state);
     expect("--dropout", SETTING_FLOAT, "0.1", "{float: [0, 0.5]}");
     expect("--momentum", SETTING_FLOAT, "0.9", "{float: [0.5, 0.99]}");
     expect("--discount", SETTING_FLOAT, "0.999", "{float: [0.995, 0.9999]}");
     expect("--l1-ratio", SETTING_FLOAT, "0.5", "{float: [0, 1]}");
 }
 
-static void sizes_are_powers_of_two(void **state)
+static void sizes_are_powers_of_two(void **)
 {
-    UNUSED(state);
     expect("--batch-size", SETTING_INT, "64", "[16, 32, 64, 128, 256]");
     expect("--batch_size", SETTING_INT, "2", "[1, 2, 4, 8]");
     expect("--hidden-dim", SETTING_INT, "100", "[25, 50, 100, 200, 400]");
@@ -69,9 +66,8 @@ static void sizes_are_powers_of_two(void **state)
     expect("--hidden", SETTING_ANY, "64,32", "[\"32,16\", \"64,32\", \"128,64\"]");
 }
 
-static void what_is_no_hyperparameter_stays(void **state)
+static void what_is_no_hyperparameter_stays(void **)
 {
-    UNUSED(state);
     static const char files[] = "- a file or directory";
     static const char runs[] = "- hardware or runtime";
     static const char says[] = "- logging, output or mode";
@@ -89,9 +85,8 @@ static void what_is_no_hyperparameter_stays(void **state)
     expect("--help", SETTING_ANY, NULL, "");
 }
 
-static void the_evaluation_is_not_searched(void **state)
+static void the_evaluation_is_not_searched(void **)
 {
-    UNUSED(state);
     static const char why[] = "- changes the evaluation";
     expect("--test-size", SETTING_FLOAT, "0.2", why);
     expect("--val-fraction", SETTING_FLOAT, "0.1", why);
@@ -101,9 +96,8 @@ static void the_evaluation_is_not_searched(void **state)
     expect("--min-samples-split", SETTING_INT, "2", "{int: [2, 8]}");
 }
 
-static void only_known_meanings_are_searched(void **state)
+static void only_known_meanings_are_searched(void **)
 {
-    UNUSED(state);
     expect("--flip-prob", SETTING_FLOAT, "0.5", "? ");
     expect("--gamma", SETTING_FLOAT, "0.7", "? ");
     expect("--beta2", SETTING_FLOAT, "0.999", "? ");
@@ -121,9 +115,8 @@ static void only_known_meanings_are_searched(void **state)
     expect("test.batch_size", SETTING_INT, "64", "- logging, output or mode");
 }
 
-static void ranges_are_offered_and_typed(void **state)
+static void ranges_are_offered_and_typed(void **)
 {
-    UNUSED(state);
     static const struct {
         enum setting_type type;
         const char *default_value;
@@ -150,7 +143,7 @@ static void ranges_are_offered_and_typed(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
         AUTO_SETTINGS struct settings settings;
-        struct err err = { 0 };
+        struct err err = {};
         settings_init(&settings);
         struct setting setting = setting_named(&settings, STR_LIT("--cities"));
         setting.type = cases[i].type;
@@ -166,9 +159,8 @@ static void ranges_are_offered_and_typed(void **state)
     }
 }
 
-static void goals_follow_the_metric(void **state)
+static void goals_follow_the_metric(void **)
 {
-    UNUSED(state);
     static const char *const minimized[] = { "val_brier_score", "fid_score",
                                              "neg_log_likelihood" };
     static const char *const maximized[] = { "val_neg_log_loss", "f1_score",
@@ -180,9 +172,8 @@ static void goals_follow_the_metric(void **state)
     }
 }
 
-static void names_split_at_capitals(void **state)
+static void names_split_at_capitals(void **)
 {
-    UNUSED(state);
     static const char *const maximized[] = { "MulticlassAccuracy",
                                              "valF1Score",
                                              "AUROC",
@@ -202,9 +193,8 @@ static void names_split_at_capitals(void **state)
     expect("--numGPUs", SETTING_INT, "1", "- hardware or runtime");
 }
 
-static void ranges_include_the_present_value(void **state)
+static void ranges_include_the_present_value(void **)
 {
-    UNUSED(state);
     static const char *const names[] = {
         "lr",     "wd",     "reg_alpha",  "dropout",   "subsample", "momentum", "batch",
         "hidden", "layers", "num_leaves", "clip_coef", "l1_ratio",  "cities"
@@ -229,9 +219,8 @@ static void ranges_include_the_present_value(void **state)
     }
 }
 
-static void defaults_are_read_from_sentences(void **state)
+static void defaults_are_read_from_sentences(void **)
 {
-    UNUSED(state);
     static const char *const sentences[] = { "rate, default is 0.5",
                                              "rate, defaults to 0.5",
                                              "rate; default value is 0.5",

@@ -62,9 +62,8 @@ expect_option(const char *source, const char *flag, const char *default_value, i
     assert_int_equal(found->type, type);
 }
 
-static void options_are_declared_alike(void **state)
+static void options_are_declared_alike(void **)
 {
-    UNUSED(state);
     expect_option("p.add_argument('-l', '--lr', type=float, default=0.1)", "--lr",
                   "0.1", SETTING_FLOAT);
     expect_option(
@@ -82,9 +81,8 @@ static void options_are_declared_alike(void **state)
                   SETTING_FLOAT);
 }
 
-static void a_bool_that_is_always_true_is_known(void **state)
+static void a_bool_that_is_always_true_is_known(void **)
 {
-    UNUSED(state);
     struct settings AUTO_SETTINGS settings;
     settings_init(&settings);
     read_options("p.add_argument('--bias', type=bool, default=True)", &settings);
@@ -99,9 +97,8 @@ static void expect_metric(const char *source, const char *metric, bool max, bool
     assert_int_equal(guess.sure, sure);
 }
 
-static void validation_comes_first(void **state)
+static void validation_comes_first(void **)
 {
-    UNUSED(state);
     expect_metric("print(f\"Epoch {e}/{n}, Train Loss: {a:.4f}, Val Loss: {b:.4f}, Val "
                   "Acc: {c}\")",
                   "Val Loss", false, true);
@@ -129,6 +126,41 @@ static void validation_comes_first(void **state)
     expect_metric("print(\"done\")", "", false, false);
 }
 
+static void the_monitored_metric_comes_first(void **)
+{
+    static const char lightning[] = "import lightning\nself.log('val_loss', a)\n"
+                                    "self.log('val_acc', b)\n";
+    static const char keras[] = "import keras\nm.fit(x, validation_split=0.1)\n";
+    static const struct {
+        const char *program, *arguments, *metric;
+        bool max;
+    } table[] = {
+        { lightning, "join(a, str(b)),\n  mode='max', monitor='val_acc'", "val_acc",
+          true },
+        { lightning, "monitor='val/kappa2', mode='max'", "val/kappa2", true },
+        { lightning, "monitor='val_gap'", "val_gap", false },
+        { lightning, "monitor='val_acc', mode=mode", "val_acc", true },
+        { lightning, "monitor='val_acc'", "val_loss", false },
+        { lightning, "monitor='train_acc', mode='max'", "val_loss", false },
+        { lightning, "monitor='step', mode='max'", "val_loss", false },
+        { lightning, "), EarlyStopping(monitor='val_acc', mode='max'", "val_loss",
+          false },
+        { lightning,
+          "monitor='val_acc', mode='max'), ModelCheckpoint(monitor='val_mae'",
+          "val_loss", false },
+        { keras, "p, monitor='val_accuracy', save_best_only=True", "val_accuracy",
+          true },
+        { keras, "p, monitor='val_accuracy'", "val_loss", false },
+        { keras, "p, monitor='accuracy', save_best_only=True", "val_loss", false },
+        { keras, "p, monitor='val_acc', save_best_only=True", "val_loss", false },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        AUTO_FREE char *source = mem_printf("%scallbacks = [ModelCheckpoint(%s)]\n",
+                                            table[i].program, table[i].arguments);
+        expect_metric(source, table[i].metric, table[i].max, true);
+    }
+}
+
 static void
 expect_origin(const char *source, const char *metric, enum metric_origin origin)
 {
@@ -137,9 +169,8 @@ expect_origin(const char *source, const char *metric, enum metric_origin origin)
     assert_int_equal(guess.origin, origin);
 }
 
-static void metrics_have_an_origin(void **state)
+static void metrics_have_an_origin(void **)
 {
-    UNUSED(state);
     expect_origin("print(f'loss {x}')\nw.add_scalar('Loss/val', y, e)", "Loss/val",
                   ORIGIN_TENSORBOARD);
     expect_origin("w.add_scalar('val/loss', y)\nprint(f'val_loss={y}')", "val_loss",
@@ -164,9 +195,8 @@ static enum start_kind start_of(const char *script, const char *imported)
     return facts_start(facts).kind;
 }
 
-static void only_scripts_with_help_are_started(void **state)
+static void only_scripts_with_help_are_started(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *script;
         enum start_kind kind;
@@ -195,9 +225,8 @@ static void only_scripts_with_help_are_started(void **state)
                      START_HELP);
 }
 
-static void work_before_the_parser_is_found(void **state)
+static void work_before_the_parser_is_found(void **)
 {
-    UNUSED(state);
     static const char functions[] = "def train(a):\n    loss.backward()\n"
                                     "def options():\n    return p.parse_args()\n";
     assert_int_equal(start_of("train(options())\n", functions), START_HELP);
@@ -213,9 +242,8 @@ static void work_before_the_parser_is_found(void **state)
         START_NO_ARGUMENTS);
 }
 
-static void statements_are_one_a_line(void **state)
+static void statements_are_one_a_line(void **)
 {
-    UNUSED(state);
     struct strbuf AUTO_STRBUF out = STRBUF_INIT(SOURCE_BYTES_MAX);
     AUTO_JSON json_t *facts =
         facts_of("def f():\n  r'''a\nb'''\n  g('#(',  # it's\n    2)\n\nx = \\\n  1\n",
@@ -223,9 +251,8 @@ static void statements_are_one_a_line(void **state)
     assert_string_equal(strbuf_cstr(&out), "def f():\n  g('#(', 2)\nx = 1\n");
 }
 
-static void paths_are_evaluated(void **state)
+static void paths_are_evaluated(void **)
 {
-    UNUSED(state);
     static const char *const table[][2] = {
         { "os.path.join(args.log_dir, 'a.csv')", "logs/a.csv" },
         { "base / f'{name}_{time.time()}'", "logs/x/*_*" },
@@ -250,9 +277,8 @@ static void paths_are_evaluated(void **state)
     }
 }
 
-static void repeated_epochs_are_found(void **state)
+static void repeated_epochs_are_found(void **)
 {
-    UNUSED(state);
     static const char *const table[][2] = {
         { "range(start, start + 200)", "200" },
         { "tqdm(range(EPOCHS + start, 0))", NULL },
@@ -293,6 +319,7 @@ int main(void)
         TEST(options_are_declared_alike),
         TEST(a_bool_that_is_always_true_is_known),
         TEST(validation_comes_first),
+        TEST(the_monitored_metric_comes_first),
         TEST(metrics_have_an_origin),
         TEST(only_scripts_with_help_are_started),
         TEST(work_before_the_parser_is_found),

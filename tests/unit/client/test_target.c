@@ -66,9 +66,8 @@ static bool is_there(struct lab *lab, const char *name)
     return fsx_exists(path);
 }
 
-static void test_whole(void **state)
+static void test_whole(void **)
 {
-    UNUSED(state);
     CLEANUP(lab_fini) struct lab lab;
     lab_init(&lab);
     assert_int_equal(begin(&lab, "7/x", "1"), TARGET_OPEN);
@@ -83,9 +82,8 @@ static void test_whole(void **state)
     assert_false(is_there(&lab, "0/.winnow-new"));
 }
 
-static void test_renewed(void **state)
+static void test_renewed(void **)
 {
-    UNUSED(state);
     CLEANUP(lab_fini) struct lab lab;
     lab_init(&lab);
     write_item(&lab, "7/x", "one");
@@ -105,10 +103,9 @@ static void touch(struct lab *lab, const char *name)
     assert_int_equal(utimensat(AT_FDCWD, path, times, 0), 0);
 }
 
-static void test_changed_there(void **state)
+static void test_changed_there(void **)
 {
     static const char *const changed[] = { "7/x/a/b", "7/x/a" };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(changed); i++) {
         CLEANUP(lab_fini) struct lab lab;
         lab_init(&lab);
@@ -119,9 +116,8 @@ static void test_changed_there(void **state)
     }
 }
 
-static void test_of_others(void **state)
+static void test_of_others(void **)
 {
-    UNUSED(state);
     CLEANUP(lab_fini) struct lab lab;
     lab_init(&lab);
     struct target *other = NULL;
@@ -133,10 +129,9 @@ static void test_of_others(void **state)
     lab_open(&lab);
 }
 
-static void test_names(void **state)
+static void test_names(void **)
 {
     int fd = -1;
-    UNUSED(state);
     CLEANUP(lab_fini) struct lab lab;
     lab_init(&lab);
     assert_int_equal(begin(&lab, "7/x", "1"), TARGET_OPEN);
@@ -149,10 +144,9 @@ static void test_names(void **state)
     check_file(&lab, "7/x/a", "1");
 }
 
-static void test_links(void **state)
+static void test_links(void **)
 {
     enum target_found found = TARGET_SAME;
-    UNUSED(state);
     CLEANUP(lab_fini) struct lab lab;
     lab_init(&lab);
     AUTO_FREE char *link = fsx_path_join(lab.path, "7");
@@ -162,9 +156,8 @@ static void test_links(void **state)
     assert_false(fsx_exists(tmpdir_path(&lab.dir, "y")));
 }
 
-static void test_moved(void **state)
+static void test_moved(void **)
 {
-    UNUSED(state);
     CLEANUP(lab_fini) struct lab lab;
     lab_init(&lab);
     assert_ok(target_put(lab.target, "7/a", STR_LIT("1"), &lab.err), &lab.err);

@@ -83,10 +83,9 @@ static json_t *submit_args(const char *text)
     return args;
 }
 
-static void a_client_asks_by_home(void **state)
+static void a_client_asks_by_home(void **)
 {
     struct world world;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     struct job submit = { .config = { .home = world.home },
@@ -106,10 +105,9 @@ static void a_client_asks_by_home(void **state)
     world_fini(&world);
 }
 
-static void a_client_asks_by_tcp(void **state)
+static void a_client_asks_by_tcp(void **)
 {
     struct world world;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, "tcp://127.0.0.1:*");
     struct job job = { .config = { .endpoint = coordinator_endpoint(world.c) },
@@ -123,34 +121,11 @@ static void a_client_asks_by_tcp(void **state)
     world_fini(&world);
 }
 
-/* Here what is asked is newer than any coordinator. */
-static void what_an_older_coordinator_does_not_know(void **state)
-{
-    struct world world;
-    UNUSED(state);
-    world_init(&world);
-    world_start(&world, NULL);
-    struct job verb = { .config = { .home = world.home }, .verb = "xyzzy" };
-    job_run(&world, &verb);
-    assert_code(verb.code, ERR_UNSUPPORTED);
-    assert_non_null(strstr(verb.err.msg, "older"));
-    assert_non_null(strstr(verb.err.msg, "xyzzy"));
-    struct job argument = { .config = { .home = world.home },
-                            .verb = "ls",
-                            .args = json_pack("{s:s}", "plugh", "") };
-    job_run(&world, &argument);
-    assert_code(argument.code, ERR_UNSUPPORTED);
-    assert_non_null(strstr(argument.err.msg, "older"));
-    assert_non_null(strstr(argument.err.msg, "plugh"));
-    world_fini(&world);
-}
-
-static void nobody_is_there(void **state)
+static void nobody_is_there(void **)
 {
     struct world world;
     struct client *client = NULL;
-    struct err err = { 0 };
-    UNUSED(state);
+    struct err err = {};
     world_init(&world);
     struct client_config config = { .home = world.home, .timeout_ms = TIMEOUT_MS };
     assert_code(client_open(&config, &client, &err), ERR_CLOSED); /* no home */
@@ -169,11 +144,10 @@ static void nobody_is_there(void **state)
     world_fini(&world);
 }
 
-static void keys_decide_who_may_ask(void **state)
+static void keys_decide_who_may_ask(void **)
 {
     struct world world;
-    struct err err = { 0 };
-    UNUSED(state);
+    struct err err = {};
     world_init(&world);
     AUTO_FREE char *dir = mem_printf("%s/keys", world.home);
     AUTO_FREE char *other = mem_printf("%s/other", world.home);
@@ -240,7 +214,7 @@ static bool is_agent_closed(void *ctx)
 static uint32_t hello_with_key(struct world *world, const char *id, const char *path)
 {
     struct key_agent a = { .world = world };
-    struct err err = { 0 };
+    struct err err = {};
     struct keys_agent keys;
     struct fake_agent_config config = {
         .id = id, .boot = 1, .slots = 1, .metric = "y"
@@ -265,11 +239,10 @@ static uint32_t hello_with_key(struct world *world, const char *id, const char *
     return code;
 }
 
-static void a_key_speaks_for_its_own_agent_only(void **state)
+static void a_key_speaks_for_its_own_agent_only(void **)
 {
     struct world world;
-    struct err err = { 0 };
-    UNUSED(state);
+    struct err err = {};
     world_init(&world);
     AUTO_FREE char *dir = mem_printf("%s/keys", world.home);
     AUTO_FREE char *key = mem_printf("%s/alice.key", dir);
@@ -286,7 +259,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_client_asks_by_home),
         TEST(a_client_asks_by_tcp),
-        TEST(what_an_older_coordinator_does_not_know),
         TEST(nobody_is_there),
         TEST(keys_decide_who_may_ask),
         TEST(a_key_speaks_for_its_own_agent_only),

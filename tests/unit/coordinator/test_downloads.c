@@ -40,6 +40,8 @@ static void say_hello(struct bench *bench)
     Winnow__Hello hello;
     char id[] = "a1";
     codec_init_hello(&env, &hello);
+    hello.has_rules = 1;
+    hello.rules = SWEEP_RULES;
     hello.agent_id = id;
     hello.has_slots = hello.has_boot = 1;
     hello.slots = 1;
@@ -64,7 +66,7 @@ static void ask(struct bench *bench, const char *hash, uint64_t offset, uint32_t
 /* A file is there, and an agent is connected. */
 static void begin(struct bench *bench)
 {
-    struct err err = { 0 };
+    struct err err = {};
     memset(bench, 0, sizeof *bench);
     world_init(&bench->world);
     world_start(&bench->world, NULL);
@@ -85,9 +87,8 @@ static void end(struct bench *bench)
     mem_free(bench->bytes);
 }
 
-static void pieces_come_in_the_order_asked(void **state)
+static void pieces_come_in_the_order_asked(void **)
 {
-    UNUSED(state);
     struct bench bench;
     begin(&bench);
     unsigned pieces = 0;
@@ -102,9 +103,8 @@ static void pieces_come_in_the_order_asked(void **state)
     end(&bench);
 }
 
-static void answers_are_bounded(void **state)
+static void answers_are_bounded(void **)
 {
-    UNUSED(state);
     struct bench bench;
     begin(&bench);
     ask(&bench, bench.hash.hex, 7, UINT32_MAX);
@@ -118,9 +118,8 @@ static void answers_are_bounded(void **state)
     end(&bench);
 }
 
-static void what_is_not_there_is_said(void **state)
+static void what_is_not_there_is_said(void **)
 {
-    UNUSED(state);
     struct bench bench;
     char other[] = "0000000000000000000000000000000000000000000000000000000000000000";
     begin(&bench);
@@ -134,9 +133,8 @@ static void what_is_not_there_is_said(void **state)
     end(&bench);
 }
 
-static void an_agent_that_leaves_is_forgotten(void **state)
+static void an_agent_that_leaves_is_forgotten(void **)
 {
-    UNUSED(state);
     struct bench bench;
     begin(&bench);
     for (unsigned i = 0; i < 2 * DOWNLOAD_ASKED_MAX; i++) {
@@ -145,9 +143,8 @@ static void an_agent_that_leaves_is_forgotten(void **state)
     end(&bench); /* while answers are under way; the loop must come to rest */
 }
 
-static void a_coordinator_ends_while_files_are_read(void **state)
+static void a_coordinator_ends_while_files_are_read(void **)
 {
-    UNUSED(state);
     struct bench bench;
     begin(&bench);
     for (unsigned i = 0; i < 10; i++) {

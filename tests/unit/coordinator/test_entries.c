@@ -38,7 +38,7 @@ static const struct attempt_key key = { .sweep = 1, .trial = 0, .attempt = 1 };
 
 static void scene_init(struct scene *s)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct records records;
     *s = (struct scene){ .decoder = codec_decoder_create(MSG_FROM_AGENT) };
     tmpdir_init(&s->dir);
@@ -82,7 +82,7 @@ static void pack(struct scene *s,
                  uint8_t **data,
                  size_t *len)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t index = 0;
     int64_t step = (int64_t)s->seq;
     int64_t time_ms = T0_MS;
@@ -109,7 +109,7 @@ static void pack(struct scene *s,
 /* As the coordinator hears it. */
 static const struct report *hear(struct scene *s, const uint8_t *data, size_t len)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct codec_message message;
     assert_ok(codec_decode(s->decoder, data, len, &message, &err), &err);
     assert_ok(wire_event(&s->wire, &message, NULL, &s->event, &err), &err);
@@ -119,7 +119,7 @@ static const struct report *hear(struct scene *s, const uint8_t *data, size_t le
 
 static void keep(struct scene *s, const struct report *report)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct record record = { .key = key, .run_key = RUN, .time = { T0_MS } };
     struct record *records[] = { &record };
     record.seq = report->first_seq;
@@ -138,7 +138,7 @@ static void keep(struct scene *s, const struct report *report)
 static bool
 run_has(struct scene *s, const char *list, const char *name, const char *value)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct run_id sweep = sweep_run_id(1);
     struct run_id run = run_id_of_trial(&sweep, 0);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(JSON_BYTES_MAX);
@@ -185,10 +185,9 @@ static void passes(struct scene *s, enum entry_kind kind, char *name, char *valu
 static char hash[] = "00000000000000000000000000000000"
                      "00000000000000000000000000000000";
 
-static void what_is_at_its_limit_passes(void **state)
+static void what_is_at_its_limit_passes(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     for (enum entry_kind kind = 0; kind < ENTRY_KIND_NR; kind++) {
         const struct entry_limit *limit = &entry_limits[kind];
@@ -211,7 +210,7 @@ static void what_is_at_its_limit_passes(void **state)
 }
 
 /* Whatever the agent says of these, the coordinator says the same. */
-static void names_of_any_kind_pass_or_are_refused(void **state)
+static void names_of_any_kind_pass_or_are_refused(void **)
 {
     static const struct {
         const char *name;
@@ -227,7 +226,6 @@ static void names_of_any_kind_pass_or_are_refused(void **state)
         { "\xe5\x87\x86", true, true }, { "a'b\"c`", true, true },
     };
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         struct str name = str_from(names[i].name);
@@ -246,10 +244,9 @@ static void names_of_any_kind_pass_or_are_refused(void **state)
 
 /* An agent of another release may have taken what we would not: it is cut, and what
  * comes behind it is heard. */
-static void what_is_beyond_is_cut(void **state)
+static void what_is_beyond_is_cut(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     for (enum entry_kind kind = ENTRY_METRIC; kind < ENTRY_FILE; kind++) {
         AUTO_FREE char *name = repeat(letters[2], entry_limits[kind].name_max + 1);
@@ -271,13 +268,12 @@ static void what_is_beyond_is_cut(void **state)
     scene_fini(&s);
 }
 
-static void a_file_that_cannot_be_leaves_a_tag(void **state)
+static void a_file_that_cannot_be_leaves_a_tag(void **)
 {
     struct scene s;
     char name[] = "../out";
     AUTO_FREE uint8_t *data = NULL;
     size_t len = 0;
-    UNUSED(state);
     scene_init(&s);
     pack(&s, ENTRY_FILE, name, hash, &data, &len);
     keep(&s, hear(&s, data, len));
@@ -287,7 +283,7 @@ static void a_file_that_cannot_be_leaves_a_tag(void **state)
 }
 
 /* Its program was told long ago that it is taken. */
-static void a_request_that_fails_in_the_store_leaves_a_tag(void **state)
+static void a_request_that_fails_in_the_store_leaves_a_tag(void **)
 {
     struct scene s;
     const struct rec_note note = {
@@ -297,7 +293,6 @@ static void a_request_that_fails_in_the_store_leaves_a_tag(void **state)
                  "\"key\": \"a\", \"value\": \"b\"}}"
     };
     const struct report report = { .first_seq = 1, .notes = { &note, 1 } };
-    UNUSED(state);
     scene_init(&s);
     keep(&s, &report);
     assert_true(run_has(&s, "tags", TAG_REFUSED,
@@ -305,42 +300,13 @@ static void a_request_that_fails_in_the_store_leaves_a_tag(void **state)
     scene_fini(&s);
 }
 
-/* The last release refused a report with one text above these, in bytes. */
-static void an_earlier_coordinator_is_told_less(void **state)
-{
-    struct scene s;
-    UNUSED(state);
-    scene_init(&s);
-    for (enum entry_kind kind = ENTRY_METRIC; kind < ENTRY_FILE; kind++) {
-        AUTO_FREE char *name = repeat(letters[2], METRIC_NAME_CHARS_MAX);
-        AUTO_FREE char *value = repeat(letters[2], entry_limits[kind].value_max);
-        uint8_t *data = NULL;
-        size_t len = 0;
-        pack(&s, kind, name, value, &data, &len);
-        assert_true(report_truncate(&data, &len));
-        assert_false(report_truncate(&data, &len));
-        const struct report *report = hear(&s, data, len);
-        const char *heard = kind == ENTRY_METRIC ? report->points.names[0]
-                                                 : report->notes.notes[0].name;
-        assert_in_range(strlen(heard), METRIC_NAME_CHARS_MAX - 3,
-                        METRIC_NAME_CHARS_MAX);
-        if (kind != ENTRY_METRIC) {
-            size_t max = entry_limits[kind].value_max;
-            assert_in_range(strlen(report->notes.notes[0].value), max - 3, max);
-        }
-        mem_free(data);
-    }
-    scene_fini(&s);
-}
-
 /* A host or a file may be called anything. */
-static void a_text_in_another_encoding_is_heard(void **state)
+static void a_text_in_another_encoding_is_heard(void **)
 {
     struct scene s;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE uint8_t *data = NULL;
     size_t len = 0;
-    UNUSED(state);
     scene_init(&s);
     struct report report = { .key = key,
                              .first_seq = 1,
@@ -360,7 +326,7 @@ int main(void)
         TEST(what_is_beyond_is_cut),
         TEST(a_file_that_cannot_be_leaves_a_tag),
         TEST(a_request_that_fails_in_the_store_leaves_a_tag),
-        TEST(an_earlier_coordinator_is_told_less),
+
         TEST(a_text_in_another_encoding_is_heard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,9 +28,8 @@ static enum notify_event next(struct notice_queue *queue, int64_t ms)
     return event;
 }
 
-static void test_bests_are_told_now_and_then(void **state)
+static void test_bests_are_told_now_and_then(void **)
 {
-    UNUSED(state);
     struct notice_queue queue;
     struct mono due;
     notice_queue_init(&queue);
@@ -50,9 +49,8 @@ static void test_bests_are_told_now_and_then(void **state)
     notice_queue_fini(&queue);
 }
 
-static void test_failures_wait_longer_each_time(void **state)
+static void test_failures_wait_longer_each_time(void **)
 {
-    UNUSED(state);
     struct notice_queue queue;
     struct mono due;
     int64_t now_ms = 0;
@@ -84,9 +82,8 @@ static void fail_once(struct notice_queue *queue, int64_t ms, int64_t retry_afte
     }
 }
 
-static void test_retry_after(void **state)
+static void test_retry_after(void **)
 {
-    UNUSED(state);
     enum {
         NEVER = -1,
         FAILS_AT_MS = 1000
@@ -131,9 +128,8 @@ static void test_retry_after(void **state)
     }
 }
 
-static void test_only_requested_retries_prolong_closing(void **state)
+static void test_only_requested_retries_prolong_closing(void **)
 {
-    UNUSED(state);
     struct notice_queue queue;
     struct mono due;
     notice_queue_init(&queue);
@@ -153,9 +149,8 @@ static void test_only_requested_retries_prolong_closing(void **state)
     notice_queue_fini(&queue);
 }
 
-static void test_it_is_bounded(void **state)
+static void test_it_is_bounded(void **)
 {
-    UNUSED(state);
     struct notice_queue queue;
     notice_queue_init(&queue);
     for (unsigned i = 0; i < NOTICES_MAX; i++) {

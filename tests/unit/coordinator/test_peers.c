@@ -38,6 +38,8 @@ static void send_hello(struct world_peer *p, const char *id, uint32_t slots)
     char agent_id[256];
     memcpy(agent_id, id, strlen(id) + 1);
     codec_init_hello(&env, &hello);
+    hello.has_rules = 1;
+    hello.rules = SWEEP_RULES;
     hello.agent_id = agent_id;
     hello.has_boot = 1;
     hello.boot = 1;
@@ -48,7 +50,7 @@ static void send_hello(struct world_peer *p, const char *id, uint32_t slots)
     world_peer_send(p, &env);
 }
 
-static void garbage_is_answered_once_and_hurts_nobody(void **state)
+static void garbage_is_answered_once_and_hurts_nobody(void **)
 {
     struct world world;
     struct world_peer peer;
@@ -56,7 +58,6 @@ static void garbage_is_answered_once_and_hurts_nobody(void **state)
     struct fake_agent_config config = {
         .id = "a1", .boot = 1, .slots = 2, .metric = "y"
     };
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&peer, &world);
@@ -77,13 +78,12 @@ static void garbage_is_answered_once_and_hurts_nobody(void **state)
     world_fini(&world);
 }
 
-static void another_major_version_is_refused_with_words(void **state)
+static void another_major_version_is_refused_with_words(void **)
 {
     struct world world;
     struct world_peer peer;
     Winnow__Envelope env;
     Winnow__Heartbeat heartbeat;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&peer, &world);
@@ -97,11 +97,10 @@ static void another_major_version_is_refused_with_words(void **state)
     world_fini(&world);
 }
 
-static void strangers_are_asked_for_a_hello_once(void **state)
+static void strangers_are_asked_for_a_hello_once(void **)
 {
     struct world world;
     struct world_peer peer;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&peer, &world);
@@ -126,11 +125,10 @@ static bool no_agents(void *ctx)
     return coordinator_agents_connected(((struct world *)ctx)->c) == 0;
 }
 
-static void a_cut_connection_is_noticed(void **state)
+static void a_cut_connection_is_noticed(void **)
 {
     struct world world;
     struct world_peer peer;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&peer, &world);
@@ -141,11 +139,10 @@ static void a_cut_connection_is_noticed(void **state)
     world_fini(&world);
 }
 
-static void a_hello_that_makes_no_sense_is_refused(void **state)
+static void a_hello_that_makes_no_sense_is_refused(void **)
 {
     struct world world;
     struct world_peer peer;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&peer, &world);
@@ -163,13 +160,12 @@ static void a_hello_that_makes_no_sense_is_refused(void **state)
     world_fini(&world);
 }
 
-static void a_report_without_an_attempt_is_refused(void **state)
+static void a_report_without_an_attempt_is_refused(void **)
 {
     struct world world;
     struct world_peer peer;
     Winnow__Envelope env;
     Winnow__Report report;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&peer, &world);

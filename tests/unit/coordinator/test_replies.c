@@ -18,15 +18,7 @@ struct scene {
     bool server_closed;
 };
 
-static void
-on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id)
-{
-    UNUSED(ctx);
-    UNUSED(peer);
-    UNUSED(data);
-    UNUSED(len);
-    UNUSED(user_id);
-}
+static void on_recv(void *, uint64_t, const uint8_t *, size_t, const char *) {}
 
 static void on_up(void *ctx, uint64_t peer)
 {
@@ -35,11 +27,7 @@ static void on_up(void *ctx, uint64_t peer)
         sessions_add(&scene->sessions, sessions_peer(0, peer), scene->server, peer);
 }
 
-static void on_down(void *ctx, uint64_t peer)
-{
-    UNUSED(ctx);
-    UNUSED(peer);
-}
+static void on_down(void *, uint64_t) {}
 
 static void on_drained(void *ctx, uint64_t peer)
 {
@@ -114,22 +102,19 @@ static void assert_long_answer_arrives(size_t backlog_bytes_max)
     scene_fini(&scene);
 }
 
-static void long_answers_are_split(void **state)
+static void long_answers_are_split(void **)
 {
-    UNUSED(state);
     assert_long_answer_arrives(0);
 }
 
-static void long_answers_wait_for_slow_readers(void **state)
+static void long_answers_wait_for_slow_readers(void **)
 {
-    UNUSED(state);
     assert_long_answer_arrives((size_t)1536 * 1024);
 }
 
-static void an_empty_answer_is_one_part(void **state)
+static void an_empty_answer_is_one_part(void **)
 {
     struct scene scene;
-    UNUSED(state);
     scene_init(&scene, 0);
     replies_add(scene.session, 7, ERR_OK, NULL, 0);
     replies_add(scene.session, 8, ERR_OK, NULL, 0);
@@ -139,11 +124,10 @@ static void an_empty_answer_is_one_part(void **state)
     scene_fini(&scene);
 }
 
-static void unsent_answers_are_freed_with_the_session(void **state)
+static void unsent_answers_are_freed_with_the_session(void **)
 {
     struct scene scene;
     size_t len = (size_t)9 * 1024 * 1024;
-    UNUSED(state);
     scene_init(&scene, (size_t)1536 * 1024);
     replies_add(scene.session, 5, ERR_OK, letters(len), len);
     sessions_remove(&scene.sessions, scene.session);

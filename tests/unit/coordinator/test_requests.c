@@ -9,7 +9,7 @@
 static json_t *answer(const struct world_peer *p)
 {
     json_t *value = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     struct str text = strbuf_str(&p->text);
     assert_ok(json_parse(text.ptr, text.len, &value, &err), &err);
     return value;
@@ -27,11 +27,10 @@ static void assert_error(struct world_peer *p,
     }
 }
 
-static void wrong_requests_say_what_is_wrong(void **state)
+static void wrong_requests_say_what_is_wrong(void **)
 {
     struct world world;
     struct world_peer p;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&p, &world);
@@ -63,11 +62,10 @@ static void wrong_requests_say_what_is_wrong(void **state)
     world_fini(&world);
 }
 
-static void a_sweep_too_big_for_agents_is_refused(void **state)
+static void a_sweep_too_big_for_agents_is_refused(void **)
 {
     struct world world;
     struct world_peer p;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&p, &world);
@@ -90,12 +88,11 @@ static void submit_args(struct strbuf *args, const char *text)
     strbuf_adds(args, "}");
 }
 
-static void two_clients_submit_steer_and_look(void **state)
+static void two_clients_submit_steer_and_look(void **)
 {
     struct world world;
     struct world_peer first;
     struct world_peer second;
-    UNUSED(state);
     AUTO_STRBUF struct strbuf args = STRBUF_INIT(4096);
     world_init(&world);
     world_start(&world, NULL);
@@ -128,7 +125,7 @@ static void two_clients_submit_steer_and_look(void **state)
     world_fini(&world);
 }
 
-static void a_pause_by_a_client_keeps_agents_idle(void **state)
+static void a_pause_by_a_client_keeps_agents_idle(void **)
 {
     struct world world;
     struct world_peer p;
@@ -136,7 +133,6 @@ static void a_pause_by_a_client_keeps_agents_idle(void **state)
     struct fake_agent_config config = {
         .id = "a1", .boot = 1, .slots = 2, .metric = "y"
     };
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&p, &world);
@@ -158,11 +154,10 @@ static void a_pause_by_a_client_keeps_agents_idle(void **state)
     world_fini(&world);
 }
 
-static void ping_and_version_say_who_answers(void **state)
+static void ping_and_version_say_who_answers(void **)
 {
     struct world world;
     struct world_peer p;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&p, &world);
@@ -172,7 +167,7 @@ static void ping_and_version_say_who_answers(void **state)
                         coordinator_home_id(world.c));
     assert_code(world_peer_ask(&p, "version", "{}"), ERR_OK);
     AUTO_JSON json_t *version = answer(&p);
-    assert_string_equal(json_string_value(json_object_get(version, "protocol")), "1.1");
+    assert_string_equal(json_string_value(json_object_get(version, "protocol")), "1.2");
     world_peer_end(&p);
     world_fini(&world);
 }
@@ -182,11 +177,10 @@ static bool has_all_replies(void *ctx)
     return ((struct world_peer *)ctx)->replies >= REQUESTS_PER_CLIENT_MAX + 20;
 }
 
-static void a_flood_is_turned_away_and_all_of_it_answered(void **state)
+static void a_flood_is_turned_away_and_all_of_it_answered(void **)
 {
     struct world world;
     struct world_peer p;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&p, &world);
@@ -200,11 +194,10 @@ static void a_flood_is_turned_away_and_all_of_it_answered(void **state)
     world_fini(&world);
 }
 
-static void closing_with_open_requests_is_clean(void **state)
+static void closing_with_open_requests_is_clean(void **)
 {
     struct world world;
     struct world_peer p;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_peer_start(&p, &world);

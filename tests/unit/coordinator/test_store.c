@@ -64,9 +64,8 @@ int __wrap_uv_thread_join(uv_thread_t *thread)
     return __real_uv_thread_join(thread);
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-    UNUSED(state);
     atomic_store(&store_answer, ERR_OK);
     atomic_store(&store_refused, 0);
     return 0;
@@ -100,15 +99,13 @@ static void end_first(struct scene *scene)
     fake_agent_end(scene->agent.agent, &attempt, END_EXITED, 0.5);
 }
 
-static bool is_refused(void *ctx)
+static bool is_refused(void *)
 {
-    UNUSED(ctx);
     return atomic_load(&store_refused) > 0;
 }
 
-static bool is_refused_twice(void *ctx)
+static bool is_refused_twice(void *)
 {
-    UNUSED(ctx);
     return atomic_load(&store_refused) > 1;
 }
 
@@ -128,10 +125,9 @@ static bool says_disk_full(void *ctx)
     return cause != NULL && strstr(cause, "disk full") != NULL;
 }
 
-static void a_full_disk_holds_everything_back_and_passes(void **state)
+static void a_full_disk_holds_everything_back_and_passes(void **)
 {
     struct scene scene;
-    UNUSED(state);
     scene_init(&scene);
     uint64_t acks = fake_agent_stats(scene.agent.agent)->acks;
     uint64_t assigns = fake_agent_stats(scene.agent.agent)->assigns;
@@ -152,10 +148,9 @@ static void a_full_disk_holds_everything_back_and_passes(void **state)
     world_fini(&scene.world);
 }
 
-static void closing_with_a_full_disk_does_not_wait_for_space(void **state)
+static void closing_with_a_full_disk_does_not_wait_for_space(void **)
 {
     struct scene scene;
-    UNUSED(state);
     scene_init(&scene);
     atomic_store(&store_answer, ERR_FULL);
     end_first(&scene);
@@ -176,10 +171,9 @@ static bool is_fatal(void *ctx)
     return ((struct scene *)ctx)->world.fatal > 0;
 }
 
-static void a_failing_store_ends_everything(void **state)
+static void a_failing_store_ends_everything(void **)
 {
     struct scene scene;
-    UNUSED(state);
     scene_init(&scene);
     uint64_t acks = fake_agent_stats(scene.agent.agent)->acks;
     atomic_store(&store_answer, ERR_IO);
@@ -203,10 +197,9 @@ static void a_failing_store_ends_everything(void **state)
     world_fini(&scene.world);
 }
 
-static void closing_waits_for_a_checkpoint(void **state)
+static void closing_waits_for_a_checkpoint(void **)
 {
     struct world world;
-    UNUSED(state);
     assert_int_equal(uv_sem_init(&joining, 0), 0);
     atomic_store(&checkpoint_held, true);
     world_init(&world);

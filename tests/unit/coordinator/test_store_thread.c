@@ -65,9 +65,8 @@ static int shm_lock(sqlite3_file *file, int offset, int n, int flags)
 }
 
 static int
-watch_open(sqlite3_vfs *own, const char *path, sqlite3_file *file, int flags, int *out)
+watch_open(sqlite3_vfs *, const char *path, sqlite3_file *file, int flags, int *out)
 {
-    UNUSED(own);
     int rc = watch.real->xOpen(watch.real, path, file, flags, out);
     if (rc == SQLITE_OK && (flags & SQLITE_OPEN_MAIN_DB) != 0) {
         watch.real_methods = file->pMethods;
@@ -144,21 +143,19 @@ static void on_checkpoint_begun(uv_async_t *async)
     }
 }
 
-static void on_disk(void *ctx, enum disk_state state, const struct err *err)
+static void on_disk(void *, enum disk_state state, const struct err *err)
 {
-    UNUSED(ctx);
     fail_msg("disk full: %d, %s", state, err->msg);
 }
 
-static void on_failed(void *ctx, const struct err *err)
+static void on_failed(void *, const struct err *err)
 {
-    UNUSED(ctx);
     fail_msg("%s", err->msg);
 }
 
 static void scene_init(struct scene *scene)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     memset(scene, 0, sizeof *scene);
     tmpdir_init(&scene->dir);
@@ -183,7 +180,7 @@ static void scene_init(struct scene *scene)
 /* Ends the thread; everything that was committed must be there. */
 static void scene_fini(struct scene *scene)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     int64_t last = 0;
     store_thread_close(scene->thread, NULL, NULL);
@@ -203,9 +200,8 @@ static void scene_fini(struct scene *scene)
     tmpdir_fini(&scene->dir);
 }
 
-static void test_while_batch_follows_batch(void **state)
+static void test_while_batch_follows_batch(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene);
     scene.checkpoints_min = 2;
@@ -219,9 +215,8 @@ static void test_while_batch_follows_batch(void **state)
     scene_fini(&scene);
 }
 
-static void test_when_a_batch_comes_during_a_checkpoint(void **state)
+static void test_when_a_batch_comes_during_a_checkpoint(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene);
     scene.commits_min = 5;

@@ -17,7 +17,7 @@ static struct fake_agent_config agent_config(const char *id, uint32_t slots)
 
 static json_t *ask_store(const struct world *world, const char *verb, const char *args)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store_reader *reader = NULL;
     AUTO_JSON json_t *parsed = NULL;
     json_t *result = NULL;
@@ -41,12 +41,11 @@ static void assert_all_finished(const struct world *world, size_t trials)
     }
 }
 
-static void a_sweep_runs_to_its_end(void **state)
+static void a_sweep_runs_to_its_end(void **)
 {
     struct world world;
     struct world_agent agent;
     struct fake_agent_config config = agent_config("a1", 4);
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_agent_start(&agent, &world, &config);
@@ -64,13 +63,12 @@ static void a_sweep_runs_to_its_end(void **state)
     world_fini(&world);
 }
 
-static void two_agents_share_a_sweep(void **state)
+static void two_agents_share_a_sweep(void **)
 {
     struct world world;
     struct world_agent first;
     struct world_agent second;
     struct fake_agent_config config = agent_config("a1", 2);
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     world_agent_start(&first, &world, &config);
@@ -111,12 +109,11 @@ static bool drop_held(void *ctx)
 }
 
 /* The coordinator goes away while attempts run; the next one adopts them. */
-static void a_restart_goes_on_with_what_runs(void **state)
+static void a_restart_goes_on_with_what_runs(void **)
 {
     struct world world;
     struct world_agent agent;
     struct fake_agent_config config = agent_config("a1", 2);
-    UNUSED(state);
     config.hold = true;
     world_init(&world);
     world_start(&world, NULL);
@@ -155,12 +152,11 @@ static bool end_until_drained(void *ctx)
     return agent->world->drained > 0;
 }
 
-static void draining_lets_attempts_end_and_starts_none(void **state)
+static void draining_lets_attempts_end_and_starts_none(void **)
 {
     struct world world;
     struct world_agent agent;
     struct fake_agent_config config = agent_config("a1", 2);
-    UNUSED(state);
     config.hold = true;
     world_init(&world);
     world_start(&world, NULL);
@@ -178,12 +174,11 @@ static void draining_lets_attempts_end_and_starts_none(void **state)
     world_fini(&world);
 }
 
-static void shutdown_without_drain_comes_at_once(void **state)
+static void shutdown_without_drain_comes_at_once(void **)
 {
     struct world world;
     struct world_agent agent;
     struct fake_agent_config config = agent_config("a1", 2);
-    UNUSED(state);
     config.hold = true;
     world_init(&world);
     world_start(&world, NULL);
@@ -198,11 +193,10 @@ static void shutdown_without_drain_comes_at_once(void **state)
     world_fini(&world);
 }
 
-static void a_wrong_sweep_file_changes_nothing(void **state)
+static void a_wrong_sweep_file_changes_nothing(void **)
 {
     struct world world;
     char *text = NULL;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     assert_code(world_submit(&world, "sweep: 1\nname: t\nspce: {}\n", &text),
@@ -214,12 +208,11 @@ static void a_wrong_sweep_file_changes_nothing(void **state)
     world_fini(&world);
 }
 
-static void a_home_has_one_holder(void **state)
+static void a_home_has_one_holder(void **)
 {
     struct world world;
-    struct err err = { 0 };
+    struct err err = {};
     struct coordinator *second = NULL;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     struct coordinator_config config = { .loop = &world.loop, .home = world.home };
@@ -229,12 +222,11 @@ static void a_home_has_one_holder(void **state)
     world_fini(&world);
 }
 
-static void a_home_without_holder_is_steered_directly(void **state)
+static void a_home_without_holder_is_steered_directly(void **)
 {
     struct world world;
-    struct err err = { 0 };
+    struct err err = {};
     char *text = NULL;
-    UNUSED(state);
     world_init(&world);
     world_start(&world, NULL);
     assert_code(world_submit(&world, WORLD_SWEEP("t", "5"), NULL), ERR_OK);
@@ -254,11 +246,10 @@ static void a_home_without_holder_is_steered_directly(void **state)
     world_fini(&world);
 }
 
-static void nothing_listens_off_this_machine_without_keys(void **state)
+static void nothing_listens_off_this_machine_without_keys(void **)
 {
     struct world world;
-    struct err err = { 0 };
-    UNUSED(state);
+    struct err err = {};
     world_init(&world);
     struct coordinator *c = NULL;
     struct coordinator_config config = { .loop = &world.loop,
@@ -282,14 +273,13 @@ static void on_beat(uv_timer_t *timer)
     fake_agent_heartbeat(timer->data);
 }
 
-static void a_silent_agent_loses_its_trial_to_another(void **state)
+static void a_silent_agent_loses_its_trial_to_another(void **)
 {
     uv_timer_t beat;
     struct world world;
     struct world_agent silent;
     struct world_agent second;
     struct fake_agent_config config = agent_config("a1", 1);
-    UNUSED(state);
     config.hold = true;
     world_init(&world);
     world.lease_ms = 1000;
@@ -344,17 +334,16 @@ static double best_with(const struct sampler_registry *samplers)
     return best;
 }
 
-static void the_pool_suggests_the_same(void **state)
+static void the_pool_suggests_the_same(void **)
 {
     struct sampler_ops slow = *sampler_find(&sampler_registry_all, "random");
     const struct sampler_ops *const list[] = { &slow };
     const struct sampler_registry samplers = { .ops = list, .len = 1 };
-    UNUSED(state);
     slow.immediate = false;
     assert_true(best_with(&samplers) == best_with(NULL)); /* bit for bit */
 }
 
-static void a_sampler_that_finds_no_more_ends_the_sweep_with_words(void **state)
+static void a_sampler_that_finds_no_more_ends_the_sweep_with_words(void **)
 {
     struct world world;
     struct world_agent agent;
@@ -362,7 +351,6 @@ static void a_sampler_that_finds_no_more_ends_the_sweep_with_words(void **state)
     struct sampler_ops none = *sampler_find(&sampler_registry_all, "random");
     const struct sampler_ops *const list[] = { &none };
     const struct sampler_registry samplers = { .ops = list, .len = 1 };
-    UNUSED(state);
     none.suggest = suggest_one;
     none.immediate = false;
     world_init(&world);

@@ -49,10 +49,7 @@ static void on_no_room(void *ctx, const char *why)
     scene->no_room++;
 }
 
-static void on_ended(void *ctx)
-{
-    UNUSED(ctx);
-}
+static void on_ended(void *) {}
 
 static void uploads_start(struct scene *scene, uint64_t quota)
 {
@@ -75,7 +72,7 @@ static void uploads_stop(struct scene *scene)
 
 static void scene_init(struct scene *scene, uint64_t quota)
 {
-    struct err err = { 0 };
+    struct err err = {};
     *scene = (struct scene){ .now.ns = 1 };
     tmpdir_init(&scene->dir);
     records_init(&scene->records);
@@ -153,9 +150,8 @@ static bool is_here(const struct scene *scene, const struct blob_hash *hash)
     return blob_size(dir, hash, NULL, NULL) == ERR_OK;
 }
 
-static void test_a_file_in_pieces(void **state)
+static void test_a_file_in_pieces(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene, 0);
     struct blob_hash hash = named(&scene, "a", "hello world");
@@ -176,9 +172,8 @@ static void test_a_file_in_pieces(void **state)
     scene_fini(&scene);
 }
 
-static void test_goes_on_after_a_restart(void **state)
+static void test_goes_on_after_a_restart(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene, 0);
     struct blob_hash hash = named(&scene, "a", "hello world");
@@ -197,9 +192,8 @@ static void test_goes_on_after_a_restart(void **state)
     scene_fini(&scene);
 }
 
-static void test_removes_a_part_that_was_discarded_during_a_restart(void **state)
+static void test_removes_a_part_that_was_discarded_during_a_restart(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene, 0);
     struct blob_hash hash = named(&scene, "a", "hello world");
@@ -221,9 +215,8 @@ static void test_removes_a_part_that_was_discarded_during_a_restart(void **state
     scene_fini(&scene);
 }
 
-static void test_one_sends_the_others_wait(void **state)
+static void test_one_sends_the_others_wait(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene, 0);
     struct blob_hash hash = named(&scene, "a", "hello world");
@@ -241,9 +234,8 @@ static void test_one_sends_the_others_wait(void **state)
     scene_fini(&scene);
 }
 
-static void test_a_refusal_is_not_older_than_the_offer(void **state)
+static void test_a_refusal_is_not_older_than_the_offer(void **)
 {
-    UNUSED(state);
     struct scene scene;
     struct blob_hash hash;
     scene_init(&scene, 0);
@@ -262,9 +254,8 @@ static void test_a_refusal_is_not_older_than_the_offer(void **state)
     scene_fini(&scene);
 }
 
-static void test_refuses_what_no_run_has(void **state)
+static void test_refuses_what_no_run_has(void **)
 {
-    UNUSED(state);
     struct scene scene;
     struct blob_hash hash;
     scene_init(&scene, 0);
@@ -284,9 +275,8 @@ static void test_refuses_what_no_run_has(void **state)
     scene_fini(&scene);
 }
 
-static void test_other_bytes_are_sent_again(void **state)
+static void test_other_bytes_are_sent_again(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene, 0);
     struct blob_hash hash = named(&scene, "a", "hello");
@@ -302,9 +292,8 @@ static void test_other_bytes_are_sent_again(void **state)
     scene_fini(&scene);
 }
 
-static void test_a_gap_is_sent_again(void **state)
+static void test_a_gap_is_sent_again(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene, 0);
     struct blob_hash hash = named(&scene, "a", "hello world");
@@ -321,9 +310,8 @@ static void test_a_gap_is_sent_again(void **state)
     scene_fini(&scene);
 }
 
-static void test_keeps_to_the_quota(void **state)
+static void test_keeps_to_the_quota(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene, 12);
     struct blob_hash first = named(&scene, "a", "hello world");
@@ -354,9 +342,8 @@ static void start_writing(struct scene *scene, const struct blob_hash *first)
     piece(scene, ALICE, first, 0, "hello");
 }
 
-static void test_a_file_completed_during_a_recount_counts_once(void **state)
+static void test_a_file_completed_during_a_recount_counts_once(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene, 8);
     struct blob_hash first = named(&scene, "a", "hello");
@@ -375,9 +362,8 @@ static void test_a_file_completed_during_a_recount_counts_once(void **state)
 }
 
 /* A file that a crash left without a name stays until a collection. */
-static void test_only_a_collection_removes(void **state)
+static void test_only_a_collection_removes(void **)
 {
-    UNUSED(state);
     struct scene scene;
     struct blob_hash orphan;
     scene_init(&scene, 0);
@@ -389,7 +375,7 @@ static void test_only_a_collection_removes(void **state)
     assert_true(is_here(&scene, &orphan));
     struct artifact_collection gc = { .home = scene.home, .before_ms = INT64_MAX };
     assert_int_equal(store_reader_open(scene.home, &gc.reader, NULL), ERR_OK);
-    artifact_files_tidy(scene.home, &gc, &(struct blob_hashes){ .items = { 0 } });
+    artifact_files_tidy(scene.home, &gc, &(struct blob_hashes){ .items = {} });
     store_reader_close(gc.reader);
     assert_int_equal(gc.files, 1);
     assert_false(is_here(&scene, &orphan));
@@ -397,9 +383,8 @@ static void test_only_a_collection_removes(void **state)
 }
 
 /* More files than may be open at once: all arrive. */
-static void test_many_files_take_turns(void **state)
+static void test_many_files_take_turns(void **)
 {
-    UNUSED(state);
     struct scene scene;
     struct blob_hash hashes[3 * UPLOADS_OPEN_MAX];
     scene_init(&scene, 0);
@@ -420,9 +405,8 @@ static void test_many_files_take_turns(void **state)
     scene_fini(&scene);
 }
 
-static void test_taking_over_from_a_stalled_sender(void **state)
+static void test_taking_over_from_a_stalled_sender(void **)
 {
-    UNUSED(state);
     struct scene scene;
     scene_init(&scene, 0);
     struct blob_hash hash = named(&scene, "m", "abcdef");
@@ -443,9 +427,8 @@ static void test_taking_over_from_a_stalled_sender(void **state)
 }
 
 /* Run 1 is the best of sweep 1 and run 2 the next; run 3 is of another sweep. */
-static void test_better_trials_go_first_while_they_get_on(void **state)
+static void test_better_trials_go_first_while_they_get_on(void **)
 {
-    UNUSED(state);
     static const struct {
         int64_t at_ms;
         uint64_t missing_of_best;
@@ -454,9 +437,9 @@ static void test_better_trials_go_first_while_they_get_on(void **state)
                  { UPLOAD_STALLED_MS - 1, 9, true },
                  { UPLOAD_STALLED_MS, 9, false },
                  { UPLOAD_STALLED_MS + 1, 8, true } };
-    trial_uploads before = { 0 };
+    trial_uploads before = {};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        trial_uploads all = { 0 };
+        trial_uploads all = {};
         vec_push(&all, ((struct trial_upload){ 2, 1, 1, .missing_bytes = 5 }));
         vec_push(&all, ((struct trial_upload){
                            1, 1, 0, .missing_bytes = rows[i].missing_of_best }));

@@ -62,7 +62,7 @@ static void report_init(struct scene *s)
     s->report.first_seq = 9;
 }
 
-static void a_report_keeps_its_columns(void **state)
+static void a_report_keeps_its_columns(void **)
 {
     struct scene s;
     char *names[] = { s.text, s.text + 10 };
@@ -71,7 +71,6 @@ static void a_report_keeps_its_columns(void **state)
     int64_t time[] = { 0, 5, -5 };
     double value[] = { 0.5, NAN, -INFINITY };
     Winnow__Started started = WINNOW__STARTED__INIT;
-    UNUSED(state);
     scene_init(&s);
     report_init(&s);
     memcpy(s.text, "loss", 5);
@@ -114,10 +113,9 @@ static void a_report_keeps_its_columns(void **state)
     scene_fini(&s);
 }
 
-static void attempts_must_be_named(void **state)
+static void attempts_must_be_named(void **)
 {
     struct scene s;
-    UNUSED(state);
     scene_init(&s);
     report_init(&s);
     s.report.key = NULL;
@@ -135,11 +133,10 @@ static void attempts_must_be_named(void **state)
     scene_fini(&s);
 }
 
-static void ends_must_be_known(void **state)
+static void ends_must_be_known(void **)
 {
     struct scene s;
     Winnow__Ended ended = WINNOW__ENDED__INIT;
-    UNUSED(state);
     scene_init(&s);
     report_init(&s);
     s.report.ended = &ended;
@@ -153,11 +150,10 @@ static void ends_must_be_known(void **state)
     scene_fini(&s);
 }
 
-static void a_long_cause_is_cut_between_characters(void **state)
+static void a_long_cause_is_cut_between_characters(void **)
 {
     struct scene s;
     Winnow__Ended ended = WINNOW__ENDED__INIT;
-    UNUSED(state);
     scene_init(&s);
     report_init(&s);
     s.text[0] = 'x';
@@ -176,7 +172,7 @@ static void a_long_cause_is_cut_between_characters(void **state)
 }
 
 /* Their texts: test_entries.c. */
-static void a_note_without_sense_takes_its_number(void **state)
+static void a_note_without_sense_takes_its_number(void **)
 {
     struct scene s;
     Winnow__Note notes[] = { WINNOW__NOTE__INIT, WINNOW__NOTE__INIT,
@@ -184,7 +180,6 @@ static void a_note_without_sense_takes_its_number(void **state)
     Winnow__Note *list[] = { &notes[0], &notes[1], &notes[2] };
     char name[] = "team";
     char endpoint[] = "RUN_NEWER";
-    UNUSED(state);
     scene_init(&s);
     report_init(&s);
     s.report.n_notes = ARRAY_LEN(list);
@@ -207,11 +202,10 @@ static void a_note_without_sense_takes_its_number(void **state)
     scene_fini(&s);
 }
 
-static void a_hello_is_checked(void **state)
+static void a_hello_is_checked(void **)
 {
     struct scene s;
     uint32_t gpus[] = { 0, 5 };
-    UNUSED(state);
     scene_init(&s);
     codec_init_hello(&s.env, &s.hello);
     assert_code(deliver(&s), ERR_INVALID); /* no id */
@@ -224,6 +218,12 @@ static void a_hello_is_checked(void **state)
     s.hello.slots = 8;
     s.hello.n_gpus = 2;
     s.hello.gpus = gpus;
+    s.hello.host = s.text;
+    s.hello.has_rules = 1;
+    s.hello.rules = AGENT_RULES_MIN - 1;
+    assert_code(deliver(&s), ERR_VERSION);
+    assert_non_null(strstr(s.err.msg, "version of winnow on node-7"));
+    s.hello.rules = AGENT_RULES_MIN;
     assert_ok(deliver(&s), &s.err);
     assert_int_equal(s.event.as.hello.gpu_mask, 1u | 1u << 5);
     assert_string_equal(s.event.as.hello.user, "key-1");
@@ -245,7 +245,7 @@ round_trip(struct scene *s, const struct message *message, struct codec_message 
     return msg->env;
 }
 
-static void messages_to_agents_arrive(void **state)
+static void messages_to_agents_arrive(void **)
 {
     struct scene s;
     struct codec_message msg;
@@ -255,7 +255,6 @@ static void messages_to_agents_arrive(void **state)
         { .key = key, .verdict = VERDICT_KEEP, .acked_seq = 4, .log_acked = 5 },
         { .key = key, .verdict = VERDICT_FORGET },
     };
-    UNUSED(state);
     scene_init(&s);
     struct message assign = {
         .kind = TO_AGENT_ASSIGN,

@@ -12,15 +12,14 @@
 
 /* ---- loop and home ---- */
 
-static void on_guard(uv_timer_t *timer)
+static void on_guard(uv_timer_t *)
 {
-    UNUSED(timer);
     fail_msg("waited for %d ms", GUARD_MS);
 }
 
 void world_init(struct world *world)
 {
-    *world = (struct world){ 0 };
+    *world = (struct world){};
     tmpdir_init(&world->dir);
     world->home = mem_strdup(tmpdir_path(&world->dir, "home"));
     assert_int_equal(uv_loop_init(&world->loop), 0);
@@ -60,10 +59,9 @@ void world_spin(struct world *world, unsigned rounds)
 
 /* ---- the coordinator ---- */
 
-static void on_sweep_ended(void *ctx, uint32_t sweep, enum sweep_state state)
+static void on_sweep_ended(void *ctx, uint32_t, enum sweep_state state)
 {
     struct world *world = ctx;
-    UNUSED(sweep);
     world->ended++;
     world->ended_state = state;
 }
@@ -82,7 +80,7 @@ static void on_fatal(void *ctx, const struct err *err)
 
 void world_start(struct world *world, const char *listen)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct coordinator_config config = {
         .loop = &world->loop,
         .home = world->home,
@@ -149,7 +147,7 @@ answer_wait(struct world *world, struct answer *answer, char **text_out)
 
 enum err_code world_submit(struct world *world, const char *text, char **text_out)
 {
-    struct answer answer = { 0 };
+    struct answer answer = {};
     struct ev_submit submit = {
         .text = text, .text_len = strlen(text), .source = "sweep.yaml", .directory = "/"
     };
@@ -162,7 +160,7 @@ enum err_code world_steer(struct world *world,
                           const char *sweep,
                           char **text_out)
 {
-    struct answer answer = { 0 };
+    struct answer answer = {};
     struct ev_steer steer = { .verb = verb, .sweep = sweep, .cause = "by test" };
     coordinator_steer(world->c, &steer, on_answer, &answer);
     return answer_wait(world, &answer, text_out);
@@ -171,7 +169,7 @@ enum err_code world_steer(struct world *world,
 struct sweep_summary world_summary(struct world *world)
 {
     struct sweep_summary summary;
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t sweep = 0;
     assert_ok(coordinator_find_sweep(world->c, "last", &sweep, &err), &err);
     coordinator_summary(world->c, sweep, &summary);
@@ -257,14 +255,11 @@ static void note_piece(struct world_peer *p, const Winnow__BlobData *piece)
              piece->error != NULL ? piece->error : "");
 }
 
-static void
-on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id)
+static void on_recv(void *ctx, uint64_t, const uint8_t *data, size_t len, const char *)
 {
     struct world_peer *p = ctx;
     struct codec_message msg;
-    struct err err = { 0 };
-    UNUSED(peer);
-    UNUSED(user_id);
+    struct err err = {};
     assert_ok(codec_decode(p->decoder, data, len, &msg, &err), &err);
     p->heard[msg.type]++;
     if (msg.type == MSG_REFUSE) {
@@ -284,9 +279,8 @@ static void on_peer_up(void *ctx, uint64_t peer)
     ((struct world_peer *)ctx)->peer = peer;
 }
 
-static void on_peer_down(void *ctx, uint64_t peer)
+static void on_peer_down(void *ctx, uint64_t)
 {
-    UNUSED(peer);
     ((struct world_peer *)ctx)->peer = 0;
 }
 
@@ -320,7 +314,7 @@ void world_peer_send(struct world_peer *p, const Winnow__Envelope *env)
 {
     uint8_t *data = NULL;
     size_t len = 0;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(codec_pack(env, &data, &len, &err), &err);
     assert_code(transport_send(p->transport, p->peer, data, len), ERR_OK);
 }

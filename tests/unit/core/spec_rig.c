@@ -35,7 +35,7 @@ enum err_code spec_rig_parse(const char *text,
 struct sweep_spec *spec_rig_must(const char *text, const char *mlproject)
 {
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(spec_rig_parse(text, mlproject, &spec, &err), &err);
     return spec;
 }
@@ -55,7 +55,7 @@ static enum err_code parse_space(const char *space,
 struct sweep_spec *spec_rig_space(const char *space, const char *more)
 {
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(parse_space(space, more, &spec, &err), &err);
     return spec;
 }

@@ -37,9 +37,8 @@ static const struct {
     { REC_JOB, NULL, "" },
 };
 
-static void test_released_wording(void **state)
+static void test_released_wording(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(released); i++) {
         AUTO_JSON json_t *object = json_object();
         cause_put(object, released[i].record, released[i].text);
@@ -47,9 +46,8 @@ static void test_released_wording(void **state)
     }
 }
 
-static void test_current_wording_has_one_kind(void **state)
+static void test_current_wording_has_one_kind(void **)
 {
-    UNUSED(state);
     for (enum cause_kind written = 0; written < CAUSE_KIND_NR; written++) {
         for (enum cause_kind read = 0; read < CAUSE_KIND_NR; read++) {
             assert_int_equal(cause_is(cause_text(written), read), written == read);
@@ -57,9 +55,8 @@ static void test_current_wording_has_one_kind(void **state)
     }
 }
 
-static void test_kind_overrides_text(void **state)
+static void test_kind_overrides_text(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *sweep = json_object_with("cause", "disk full");
     assert_true(cause_json_is(sweep, CAUSE_DISK_FULL)); /* from an older coordinator */
     json_put_str(sweep, "cause_kind", "user_pause");
@@ -68,9 +65,8 @@ static void test_kind_overrides_text(void **state)
     assert_false(cause_json_is(NULL, CAUSE_USER_PAUSE));
 }
 
-static void test_error_kind(void **state)
+static void test_error_kind(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf line = STRBUF_INIT(100);
     error_json_add(ERR_EXISTS, "any \"text\"", &line);
     assert_string_equal(strbuf_cstr(&line),

@@ -19,9 +19,8 @@ static void show_words(const struct split_words *words, struct strbuf *out)
     }
 }
 
-static void splits_like_a_shell(void **state)
+static void splits_like_a_shell(void **)
 {
-    UNUSED(state);
     /* Checked with: for w in ...; do printf '<%s> ' "$w"; done in dash. */
     static const struct {
         const char *text;
@@ -42,8 +41,8 @@ static void splits_like_a_shell(void **state)
         { "'a|b' \"c;d\" e\\&", "<a|b> <c;d> <e&>" },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        struct split_words words = { 0 };
-        struct err err = { 0 };
+        struct split_words words = {};
+        struct err err = {};
         size_t at = 0;
         struct strbuf AUTO_STRBUF out = STRBUF_INIT(1000);
         assert_ok(split_command(str_from(table[i].text), &words, &at, &err), &err);
@@ -53,9 +52,8 @@ static void splits_like_a_shell(void **state)
     }
 }
 
-static void shell_syntax_is_refused(void **state)
+static void shell_syntax_is_refused(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         size_t at;
@@ -65,8 +63,8 @@ static void shell_syntax_is_refused(void **state)
         { "a \"b", 2 },  { "a \\", 3 },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        struct split_words words = { 0 };
-        struct err err = { 0 };
+        struct split_words words = {};
+        struct err err = {};
         size_t at = 99;
         assert_code(split_command(str_from(table[i].text), &words, &at, &err),
                     ERR_INVALID);
@@ -80,8 +78,8 @@ static void shell_syntax_is_refused(void **state)
 static void
 check_argv(const struct sweep_spec *spec, const double *x, const char *words)
 {
-    struct argv argv = { 0 };
-    struct err err = { 0 };
+    struct argv argv = {};
+    struct err err = {};
     struct strbuf AUTO_STRBUF out = STRBUF_INIT(COMMAND_BYTES_MAX * 2);
     assert_ok(command_expand(spec->command, spec->space, x, NULL, &argv, &err), &err);
     for (size_t i = 0; i < argv.len; i++) {
@@ -92,9 +90,8 @@ check_argv(const struct sweep_spec *spec, const double *x, const char *words)
     assert_string_equal(strbuf_cstr(&out), words);
 }
 
-static void expands_values_inside_words(void **state)
+static void expands_values_inside_words(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space(
         "  k: [\"a b\", \"'\", \"$(rm)\"]\n"
         "  f: {float: [0, 1]}\n"
@@ -107,9 +104,24 @@ static void expands_values_inside_words(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void long_commands_are_refused(void **state)
+static void lists_become_arguments(void **)
 {
-    UNUSED(state);
+    AUTO_SWEEP_SPEC struct sweep_spec *spec =
+        spec_rig_space("  h: [[1e-3, 'a b', ''], [], '64  32', 7]\n",
+                       "command: ./t {h:args} sh -c 'run {h:args}; end'\n");
+    struct err err = {};
+    check_argv(spec, (double[]){ 0 },
+               "<./t> <1e-3> <a b> <> <sh> <-c> <run 1e-3 'a b' ''; end>");
+    check_argv(spec, (double[]){ 1 }, "<./t> <sh> <-c> <run ; end>");
+    check_argv(spec, (double[]){ 2 }, "<./t> <64> <32> <sh> <-c> <run 64 32; end>");
+    check_argv(spec, (double[]){ 3 }, "<./t> <7> <sh> <-c> <run 7; end>");
+    assert_non_null(strstr(
+        spec_rig_space_error("  h: [[1]]\n", "command: ./t --h={h:args}\n", &err),
+        "an argument of its own"));
+}
+
+static void long_commands_are_refused(void **)
+{
     struct strbuf AUTO_STRBUF space = STRBUF_INIT(20000);
     struct strbuf AUTO_STRBUF more = STRBUF_INIT(20000);
     strbuf_adds(&space, "  k: [\"");
@@ -123,8 +135,8 @@ static void long_commands_are_refused(void **state)
     }
     strbuf_adds(&more, "\n");
     struct sweep_spec *spec = spec_rig_space(strbuf_cstr(&space), strbuf_cstr(&more));
-    struct argv argv = { 0 };
-    struct err err = { 0 };
+    struct argv argv = {};
+    struct err err = {};
     assert_code(
         command_expand(spec->command, spec->space, (double[]){ 0 }, NULL, &argv, &err),
         ERR_TOOBIG);
@@ -144,9 +156,8 @@ static void long_commands_are_refused(void **state)
 static const char project_head[] = PROJECT_HEAD;
 static const char project_text[] = PROJECT_HEAD "project: {path: p}\n";
 
-static void entry_points(void **state)
+static void entry_points(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_must(project_text, "entry_points:\n"
                                     "  main:\n"
@@ -169,9 +180,8 @@ static void entry_points(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void flags_and_nothing(void **state)
+static void flags_and_nothing(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_space("  fast: [false, true]\n"
                        "  use_x: {choice: [true, false], when: fast == true}\n"
@@ -181,16 +191,15 @@ static void flags_and_nothing(void **state)
     check_argv(spec, (double[]){ 1, 0, 1 }, "<run> <--fast> <--use-x> <-p> <l1> <l1>");
     check_argv(spec, (double[]){ 1, 1, 0 }, "<run> <--fast> <null>");
     sweep_spec_destroy(spec);
-    struct err err = { 0 };
+    struct err err = {};
     const char *msg =
         spec_rig_space_error("  p: [a, b]\n", "command: run {--p}\n", &err);
     assert_non_null(strstr(msg, "'{--p}' needs a parameter"));
 }
 
 /* As MLflow reads and prints them. */
-static void defaults_are_those_of_mlflow(void **state)
+static void defaults_are_those_of_mlflow(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_must(
         project_text, "x: &b {type: int, default: 3, description: how many}\n"
                       "entry_points:\n"
@@ -207,9 +216,8 @@ static void defaults_are_those_of_mlflow(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void commands_for_a_shell(void **state)
+static void commands_for_a_shell(void **)
 {
-    UNUSED(state);
     /* What is not declared stands at the very end, as in MLflow. */
     struct sweep_spec *spec =
         spec_rig_must(project_text, "entry_points:\n"
@@ -233,9 +241,8 @@ static void commands_for_a_shell(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void scripts_are_entry_points(void **state)
+static void scripts_are_entry_points(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *entry;
         const char *mlproject;
@@ -257,9 +264,8 @@ static void scripts_are_entry_points(void **state)
     }
 }
 
-static void paths_are_made_absolute(void **state)
+static void paths_are_made_absolute(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_must(project_text, "entry_points:\n"
                                     "  main:\n"
@@ -269,8 +275,8 @@ static void paths_are_made_absolute(void **state)
                                     "      c: path\n"
                                     "      d: {type: path, default: 'file:///p q'}\n"
                                     "    command: run {a}{b} {c} --d={d}\n");
-    struct argv argv = { 0 };
-    struct err err = { 0 };
+    struct argv argv = {};
+    struct err err = {};
     const double x[] = { 0.25, (double)NAN, 1 };
     const struct command_setting setting = { .folder = "/w d" };
     assert_ok(command_expand(spec->command, spec->space, x, &setting, &argv, &err),
@@ -289,9 +295,8 @@ static void paths_are_made_absolute(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void entry_point_errors(void **state)
+static void entry_point_errors(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *mlproject;
         const char *msg;
@@ -339,7 +344,7 @@ static void entry_point_errors(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         struct sweep_spec *spec = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         assert_code(spec_rig_parse(project_text, table[i].mlproject, &spec, &err),
                     ERR_INVALID);
         assert_string_equal(err.msg + strlen("MLproject:"), table[i].msg);
@@ -349,17 +354,12 @@ static void entry_point_errors(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(splits_like_a_shell),
-        TEST(shell_syntax_is_refused),
-        TEST(expands_values_inside_words),
-        TEST(long_commands_are_refused),
-        TEST(entry_points),
-        TEST(flags_and_nothing),
-        TEST(defaults_are_those_of_mlflow),
-        TEST(commands_for_a_shell),
-        TEST(scripts_are_entry_points),
-        TEST(paths_are_made_absolute),
-        TEST(entry_point_errors),
+        TEST(splits_like_a_shell),         TEST(shell_syntax_is_refused),
+        TEST(expands_values_inside_words), TEST(lists_become_arguments),
+        TEST(long_commands_are_refused),   TEST(entry_points),
+        TEST(flags_and_nothing),           TEST(defaults_are_those_of_mlflow),
+        TEST(commands_for_a_shell),        TEST(scripts_are_entry_points),
+        TEST(paths_are_made_absolute),     TEST(entry_point_errors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,9 +27,8 @@ static void expect(const int64_t *said, const int64_t *counted, size_t len)
         expect(said, counted, ARRAY_LEN(both));                                        \
     } while (0)
 
-static void rounds_go_on(void **state)
+static void rounds_go_on(void **)
 {
-    UNUSED(state);
     EXPECT({ 100, 100 }, { 200, 200 }, { 100, 300 }, { 200, 400 }, { 100, 500 });
     EXPECT({ 0, 0 }, { 1, 1 }, { 2, 2 }, { 0, 3 }, { 1, 4 }, { 2, 5 }, { 0, 6 });
     EXPECT({ 0, 0 }, { 50, 50 }, { 100, 100 }, { 0, 150 }, { 50, 200 });
@@ -39,9 +38,8 @@ static void rounds_go_on(void **state)
     EXPECT({ 1, 1 }, { 2, 2 }, { 1, 3 }, { 2, 4 }, { 3, 5 }, { 4, 6 }, { 1, 7 });
 }
 
-static void what_is_late_or_said_twice_stays(void **state)
+static void what_is_late_or_said_twice_stays(void **)
 {
-    UNUSED(state);
     EXPECT({ 5, 5 }, { 5, 5 }, { 6, 6 }, { 6, 6 }, { 7, 7 });
     EXPECT({ 2, 2 }, { 1, 1 }, { 3, 3 });
     EXPECT({ 10, 10 }, { 20, 20 }, { 40, 40 }, { 30, 30 }, { 50, 50 });
@@ -58,9 +56,8 @@ static uint32_t draw(uint64_t *seed, size_t below)
     return (uint32_t)((*seed >> 33) % below);
 }
 
-static void minima_equal_those_of_a_scan(void **state)
+static void minima_equal_those_of_a_scan(void **)
 {
-    UNUSED(state);
     const double special[] = { 0.0, -0.0, (double)NAN, HUGE_VAL };
     struct curve curve = { .len = 0 };
     uint64_t seed = 1;

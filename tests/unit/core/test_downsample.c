@@ -33,9 +33,8 @@ static bool has(const struct downsample *down, int64_t step)
     return false;
 }
 
-static void keeps_ends_and_extremes(void **state)
+static void keeps_ends_and_extremes(void **)
 {
-    UNUSED(state);
     static const size_t maxes[] = { 4, 5, 7, 10, 100, 999 };
     for (size_t i = 0; i < ARRAY_LEN(maxes); i++) {
         struct downsample down;
@@ -50,9 +49,8 @@ static void keeps_ends_and_extremes(void **state)
     }
 }
 
-static void keeps_all_of_few(void **state)
+static void keeps_all_of_few(void **)
 {
-    UNUSED(state);
     for (size_t len = 0; len <= 5; len++) {
         struct downsample down;
         feed(&down, len, len, 5);
@@ -62,9 +60,8 @@ static void keeps_all_of_few(void **state)
 }
 
 /* The number was taken from a summary, and points may come meanwhile. */
-static void a_wrong_number_does_no_harm(void **state)
+static void a_wrong_number_does_no_harm(void **)
 {
-    UNUSED(state);
     struct downsample down;
     feed(&down, 1000, 500, 10);
     assert_true(down.kept.len <= 10 && has(&down, 0) && has(&down, 999));
@@ -75,9 +72,8 @@ static void a_wrong_number_does_no_harm(void **state)
     downsample_fini(&down);
 }
 
-static void no_numbers_are_left_out(void **state)
+static void no_numbers_are_left_out(void **)
 {
-    UNUSED(state);
     struct downsample down;
     downsample_init(&down, 100, 4);
     for (int i = 0; i < 100; i++) {

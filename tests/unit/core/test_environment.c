@@ -19,9 +19,8 @@ static struct sweep_spec *spec_with(const char *env, const char *mlproject)
     return spec_rig_must(text, mlproject);
 }
 
-static void prints_what_it_reads(void **state)
+static void prints_what_it_reads(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *env;
         const char *print;
@@ -65,9 +64,8 @@ static void prints_what_it_reads(void **state)
     }
 }
 
-static void the_sweep_file_comes_first(void **state)
+static void the_sweep_file_comes_first(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *env, *mlproject;
         enum env_kind kind;
@@ -95,9 +93,8 @@ static void the_sweep_file_comes_first(void **state)
     sweep_spec_destroy(b);
 }
 
-static void wrong_ones_are_named(void **state)
+static void wrong_ones_are_named(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *env, *mlproject, *msg;
     } table[] = {
@@ -143,19 +140,18 @@ static void wrong_ones_are_named(void **state)
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         char *AUTO_FREE text = mem_printf("%sproject: {env: %s}\n", head, table[i].env);
         struct sweep_spec *spec = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         assert_code(spec_rig_parse(text, table[i].mlproject, &spec, &err), ERR_INVALID);
         assert_string_equal(err.msg, table[i].msg);
     }
 }
 
-static void files_of_environments(void **state)
+static void files_of_environments(void **)
 {
-    UNUSED(state);
     static const char text[] = "python: 3.10\nbuild_dependencies:\n- pip==23\n"
                                "dependencies:\n- -r requirements.txt\n- numpy\n";
-    struct env_python python = { 0 };
-    struct err err = { 0 };
+    struct env_python python = {};
+    struct err err = {};
     assert_ok(env_parse_python(text, strlen(text), "p.yaml", &python, &err), &err);
     assert_string_equal(python.version, "3.10"); /* not the number 3.1 */
     assert_int_equal(python.build.len, 1);
@@ -174,9 +170,8 @@ static void files_of_environments(void **state)
                                  "list 'dependencies'");
 }
 
-static void requirement_lines(void **state)
+static void requirement_lines(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *line;
         enum requirement_kind kind;
@@ -213,9 +208,8 @@ static void requirement_lines(void **state)
     }
 }
 
-static void requirement_files(void **state)
+static void requirement_files(void **)
 {
-    UNUSED(state);
     static const char *const lines[] = { "a==1", "b --hash=1  --hash=2", "c#d", "e" };
     struct str text = STR_LIT("# head\n\n a==1 # why\r\nb --hash=1 \\\n  --hash=2\n"
                               "  # more\nc#d\ne \\");

@@ -31,7 +31,7 @@ enum {
 static enum truth eval(const struct space *space, const char *text, const double *x)
 {
     struct expr *expr = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     size_t at = 0;
     if (expr_parse(str_from(text), space, &expr, &at, &err) != ERR_OK) {
         fail_msg("%s: %zu: %s", text, at, err.msg);
@@ -41,9 +41,8 @@ static enum truth eval(const struct space *space, const char *text, const double
     return truth;
 }
 
-static void cases(void **state)
+static void cases(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         enum truth truth;
@@ -101,7 +100,7 @@ static size_t count_true(const char *share, size_t len, const char *text)
     struct sweep_spec *spec = spec_rig_space(params, "");
     const struct space *space = spec->space;
     struct expr *expr = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     size_t at = 0;
     size_t count = 0;
     assert_ok(expr_parse(str_from(text), space, &expr, &at, &err), &err);
@@ -119,9 +118,8 @@ static size_t count_true(const char *share, size_t len, const char *text)
 }
 
 /* Counted with whole numbers. */
-static void decimals_are_exact(void **state)
+static void decimals_are_exact(void **)
 {
-    UNUSED(state);
     static const char tenths[] = "{float: [0, 1], step: 0.1}";
     static const char around[] = "{float: [-0.5, 0.5], step: 0.05}";
     static const struct {
@@ -155,22 +153,8 @@ static void decimals_are_exact(void **state)
     }
 }
 
-/* A stored sweep goes on as it began. */
-static void old_sweeps_keep_their_rules(void **state)
+static void null_is_a_choice(void **)
 {
-    UNUSED(state);
-    struct sweep_spec *spec = spec_rig_space("  a: {float: [0, 1], step: 0.1}\n", "");
-    assert_int_equal(eval(spec->space, "a + 0.3 + 0.1 == 1", (double[]){ 0.6 }),
-                     TRUTH_TRUE);
-    spec->space->old_rules = true;
-    assert_int_equal(eval(spec->space, "a + 0.3 + 0.1 == 1", (double[]){ 0.6 }),
-                     TRUTH_FALSE);
-    sweep_spec_destroy(spec);
-}
-
-static void null_is_a_choice(void **state)
-{
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_space("  p: [null, l1]\n  n: {int: [0, 1]}\n", "");
     assert_int_equal(eval(spec->space, "p == null", (double[]){ 0, 0 }), TRUTH_TRUE);
@@ -184,9 +168,8 @@ static void null_is_a_choice(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void errors_point_at_the_place(void **state)
+static void errors_point_at_the_place(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         size_t at;
@@ -217,7 +200,7 @@ static void errors_point_at_the_place(void **state)
     struct sweep_spec *spec = spec_rig_space(space_text, "");
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         struct expr *expr = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         size_t at = 99;
         assert_code(expr_parse(str_from(table[i].text), spec->space, &expr, &at, &err),
                     ERR_INVALID);
@@ -229,15 +212,14 @@ static void errors_point_at_the_place(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void depth_is_bounded(void **state)
+static void depth_is_bounded(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space(space_text, "");
     static const char *const openings[] = { "(", "not ", "-" };
     for (size_t i = 0; i < ARRAY_LEN(openings); i++) {
         struct strbuf AUTO_STRBUF text = STRBUF_INIT(EXPR_BYTES_MAX);
         struct expr *expr = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         size_t at = 0;
         for (size_t k = 0; k < 1000; k++) {
             strbuf_adds(&text, openings[i]);
@@ -358,11 +340,10 @@ logic_tree(struct rng *rng, const double *x, int depth, struct strbuf *out)
 
 /* NOLINTEND(misc-no-recursion) */
 
-static void random_trees_agree_with_the_oracle(void **state)
+static void random_trees_agree_with_the_oracle(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space(space_text, "");
-    size_t seen[TRUTH_NR] = { 0 };
+    size_t seen[TRUTH_NR] = {};
     for (uint64_t round = 0; round < 3000; round++) {
         struct rng rng = rng_stream(1, round, STR_LIT("expr"), RNG_TEST);
         double x[LEN] = {
@@ -404,7 +385,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(cases),
         TEST(decimals_are_exact),
-        TEST(old_sweeps_keep_their_rules),
+
         TEST(null_is_a_choice),
         TEST(errors_point_at_the_place),
         TEST(depth_is_bounded),

@@ -12,9 +12,8 @@ static int64_t at_s(int64_t s)
     return s * MS_PER_S * NS_PER_MS;
 }
 
-static void time_counts_by_weight(void **state)
+static void time_counts_by_weight(void **)
 {
-    UNUSED(state);
     struct fair_share one = { .weight = 1 };
     struct fair_share four = { .weight = 4 };
     fair_share_charge(&one, 0, at_s(5));
@@ -27,9 +26,8 @@ static void time_counts_by_weight(void **state)
     assert_int_equal(fair_share_key(&four, 1, at_s(25)), 20000 + 2500 + 1000);
 }
 
-static void slots_count_as_long_as_trials_take(void **state)
+static void slots_count_as_long_as_trials_take(void **)
 {
-    UNUSED(state);
     struct fair_share account = { .weight = 1 };
     assert_int_equal(fair_share_pace_s(&account), 4);
     fair_share_trial_took(&account, at_s(100));
@@ -43,11 +41,10 @@ static void slots_count_as_long_as_trials_take(void **state)
     assert_true(fair_share_key(&account, UINT32_MAX, INT64_MAX) > 0);
 }
 
-static void a_line_has_a_level(void **state)
+static void a_line_has_a_level(void **)
 {
-    UNUSED(state);
-    struct fair_queue queue = { 0 };
-    struct fair_queue sum = { 0 };
+    struct fair_queue queue = {};
+    struct fair_queue sum = {};
     struct fair_share a = { .used = 10, .weight = 1 };
     struct fair_share b = { .used = 40, .weight = 2 };
     assert_true(fair_queue_level(&queue) == 0.0 && fair_queue_share(&queue) == 0.0);

@@ -61,11 +61,10 @@ static const struct row *row_of(const char *manual, const char *key)
     return &rows[OTHER_KEYS];
 }
 
-static void every_key_in_every_state(void **state)
+static void every_key_in_every_state(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf manual = STRBUF_INIT(1 << 20);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(MANUAL, &manual, &err), &err);
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         const struct row *row = row_of(strbuf_cstr(&manual), keys[i]);
@@ -86,9 +85,8 @@ static void every_key_in_every_state(void **state)
     }
 }
 
-static void other_facts(void **state)
+static void other_facts(void **)
 {
-    UNUSED(state);
 #define EXPECT(letters, ...)                                                           \
     expect(#__VA_ARGS__, (struct file_facts){ __VA_ARGS__ }, letters)
     EXPECT("RR-AA", .change = CHANGE_NONE);
@@ -110,9 +108,8 @@ static void other_facts(void **state)
     "sweep: 1\nname: s\ncommand: ./t {x} {d}\nobjective: {metric: m}\n"                \
     "budget: {trials: 2}\n"
 
-static void fixed_parameters_are_part_of_the_program(void **state)
+static void fixed_parameters_are_part_of_the_program(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         enum key_change change;
@@ -132,9 +129,8 @@ static void fixed_parameters_are_part_of_the_program(void **state)
     }
 }
 
-static void checkpoints_can_only_be_turned_on(void **state)
+static void checkpoints_can_only_be_turned_on(void **)
 {
-    UNUSED(state);
     static const char *const kinds[] = { "none",      "auto",
                                          "local",     "{path: a}",
                                          "{path: b}", "{path: b, keep: true}" };

@@ -12,8 +12,8 @@
 /* The filter in its one spelling, or the message. Owned. */
 static char *parsed(enum filter_of of, const char *text)
 {
-    struct err err = { 0 };
-    AUTO_FILTER struct filter filter = { .clauses = { 0 } };
+    struct err err = {};
+    AUTO_FILTER struct filter filter = { .clauses = {} };
     if (filter_parse(of, str_from(text), &filter, &err) != ERR_OK) {
         return mem_strdup(err.msg);
     }
@@ -24,8 +24,8 @@ static char *parsed(enum filter_of of, const char *text)
 
 static char *parsed_order(enum filter_of of, const char *text)
 {
-    struct err err = { 0 };
-    AUTO_FILTER_ORDER struct filter_order order = { .keys = { 0 } };
+    struct err err = {};
+    AUTO_FILTER_ORDER struct filter_order order = { .keys = {} };
     if (filter_order_parse(of, str_from(text), &order, &err) != ERR_OK) {
         return mem_strdup(err.msg);
     }
@@ -53,7 +53,7 @@ static void check(const struct sample *samples, size_t len, bool order, bool goo
     }
 }
 
-static void test_accepts_what_mlflow_accepts(void **state)
+static void test_accepts_what_mlflow_accepts(void **)
 {
     static const struct sample samples[] = {
         { FILTER_RUNS, "", "" },
@@ -99,11 +99,10 @@ static void test_accepts_what_mlflow_accepts(void **state)
         { FILTER_LOGGED_MODELS, "name IN ('A', 'b') AND source_run_id = '0a'",
           "attribute.name IN ('A', 'b') AND attribute.source_run_id = '0a'" },
     };
-    UNUSED(state);
     check(samples, ARRAY_LEN(samples), false, true);
 }
 
-static void test_people_may_ask_more(void **state)
+static void test_people_may_ask_more(void **)
 {
     static const struct sample samples[] = {
         { FILTER_WINNOW, "state IN ('failed', 'Lost') AND value IS NOT NULL",
@@ -119,12 +118,11 @@ static void test_people_may_ask_more(void **state)
         { FILTER_RUNS, "params.lr < 5", "< cannot be used with param" },
         { FILTER_RUNS, "metrics.a IS NULL", "IS NULL cannot be used with metric" },
     };
-    UNUSED(state);
     check(samples, ARRAY_LEN(samples), false, true);
     check(refused, ARRAY_LEN(refused), false, false);
 }
 
-static void test_refuses_with_column_and_expectation(void **state)
+static void test_refuses_with_column_and_expectation(void **)
 {
     static const struct sample samples[] = {
         { FILTER_RUNS, "metric.acc >= 0.94; metrics.rmse < 1",
@@ -180,11 +178,10 @@ static void test_refuses_with_column_and_expectation(void **state)
           "no entity 'datasets' (metrics, params, tags or attributes)" },
         { FILTER_MODELS, "tags.a IS NULL", "IS NULL cannot be used" },
     };
-    UNUSED(state);
     check(samples, ARRAY_LEN(samples), false, false);
 }
 
-static void test_orders(void **state)
+static void test_orders(void **)
 {
     static const struct sample samples[] = {
         { FILTER_RUNS, "metrics.acc DESC", "metric.`acc` DESC" },
@@ -206,16 +203,14 @@ static void test_orders(void **state)
         { FILTER_EXPERIMENTS, "tags.a", "cannot order by tag" },
         { FILTER_RUNS, "metrics.a,", "expected a key" },
     };
-    UNUSED(state);
     check(samples, ARRAY_LEN(samples), true, true);
     check(refused, ARRAY_LEN(refused), true, false);
 }
 
-static void test_is_bounded(void **state)
+static void test_is_bounded(void **)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILTER_BYTES_MAX * 2);
-    struct filter filter = { .clauses = { 0 } };
-    UNUSED(state);
+    struct filter filter = { .clauses = {} };
     for (int i = 0; i < FILTER_CLAUSES_MAX; i++) {
         strbuf_addf(&text, "%smetrics.a > %d", i > 0 ? " AND " : "", i);
     }
@@ -231,10 +226,9 @@ static void test_is_bounded(void **state)
                 ERR_TOOBIG);
 }
 
-static void test_numbers_beyond_a_double_are_infinite(void **state)
+static void test_numbers_beyond_a_double_are_infinite(void **)
 {
-    AUTO_FILTER struct filter filter = { .clauses = { 0 } };
-    UNUSED(state);
+    AUTO_FILTER struct filter filter = { .clauses = {} };
     assert_code(filter_parse(FILTER_RUNS, STR_LIT("metrics.a < -1e999"), &filter, NULL),
                 ERR_OK);
     assert_true(isinf(filter.clauses.ptr[0].number));

@@ -14,9 +14,8 @@ static struct history_row row(uint32_t trial, double loss)
     };
 }
 
-static void rows_keep_their_order(void **state)
+static void rows_keep_their_order(void **)
 {
-    UNUSED(state);
     struct history history;
     history_init(&history, 2);
     for (uint32_t i = 0; i < 1000; i++) {
@@ -33,9 +32,8 @@ static void rows_keep_their_order(void **state)
     history_fini(&history);
 }
 
-static void frozen_rows_wait(void **state)
+static void frozen_rows_wait(void **)
 {
-    UNUSED(state);
     struct history history;
     const double x[] = { 7 };
     history_init(&history, 1);
@@ -57,9 +55,8 @@ static void frozen_rows_wait(void **state)
     history_fini(&history);
 }
 
-static void more_results_stand_behind_the_point(void **state)
+static void more_results_stand_behind_the_point(void **)
 {
-    UNUSED(state);
     struct history history;
     history_init_more(&history, 1,
                       (struct history_more){ .objectives = 1, .constraints = 2 });
@@ -85,12 +82,11 @@ static void drop(void *data)
     (*(int *)data)++;
 }
 
-static void samplers_keep_what_they_found(void **state)
+static void samplers_keep_what_they_found(void **)
 {
-    UNUSED(state);
     struct history history;
     int dropped = 0;
-    const char owners[2] = { 0 };
+    const char owners[2] = {};
     history_init(&history, 1);
     void **first = history_memo(&history, &owners[0], drop);
     assert_null(*first);
@@ -101,9 +97,8 @@ static void samplers_keep_what_they_found(void **state)
     assert_int_equal(dropped, 1);
 }
 
-static void tried_points_are_found(void **state)
+static void tried_points_are_found(void **)
 {
-    UNUSED(state);
     struct tried tried;
     tried_init(&tried, 2);
     const double prior[] = { -1, -1 };
@@ -120,9 +115,8 @@ static void tried_points_are_found(void **state)
     tried_fini(&tried);
 }
 
-static void zeros_and_inactive_are_one(void **state)
+static void zeros_and_inactive_are_one(void **)
 {
-    UNUSED(state);
     struct tried tried;
     tried_init(&tried, 2);
     tried_add(&tried, (const double[]){ 0.0, (double)NAN }, 0);

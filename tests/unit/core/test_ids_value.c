@@ -9,9 +9,8 @@
 #include <math.h>
 #include <string.h>
 
-static void run_ids(void **state)
+static void run_ids(void **)
 {
-    UNUSED(state);
     const uint8_t bytes[16] = { 0x00, 0x01, 0xAB, 0xFF, 5,  6,  7,  8,
                                 9,    10,   11,   12,   13, 14, 15, 0xF0 };
     struct run_id sweep = run_id_from_bytes(bytes);
@@ -23,9 +22,8 @@ static void run_ids(void **state)
     assert_false(run_id_is_valid(""));
 }
 
-static void trials_have_ids_of_their_own(void **state)
+static void trials_have_ids_of_their_own(void **)
 {
-    UNUSED(state);
     const uint8_t one[16] = { 1 };
     const uint8_t two[16] = { 2 };
     struct run_id a = run_id_from_bytes(one);
@@ -52,9 +50,8 @@ static void trials_have_ids_of_their_own(void **state)
     assert_string_equal(run_id_of_trial(&a, 7).hex, "4d2429edf8fe36ba7223fefc8055f576");
 }
 
-static void values_print_and_compare(void **state)
+static void values_print_and_compare(void **)
 {
-    UNUSED(state);
     static const struct {
         struct value value;
         const char *text;

@@ -9,7 +9,7 @@
 /* After how many of the results patience ends; 0: not within them. */
 static uint32_t ends_at(const double *losses, uint32_t len, struct patience patience)
 {
-    struct improvements self = { .list = { 0 } };
+    struct improvements self = { .list = {} };
     uint32_t end = 0;
     for (uint32_t i = 0; i < len && end == 0; i++) {
         improve_add(&self, (struct improvement){
@@ -20,9 +20,8 @@ static uint32_t ends_at(const double *losses, uint32_t len, struct patience pati
     return end;
 }
 
-static void patience_counts_from_the_best(void **state)
+static void patience_counts_from_the_best(void **)
 {
-    UNUSED(state);
     const double losses[] = { 5, 6, 4, 4, 7, 3, 9, 9, 9, 1 };
     assert_int_equal(ends_at(losses, 10, (struct patience){ .trials = 3 }), 9);
     assert_int_equal(ends_at(losses, 10, (struct patience){ .trials = 2 }), 5);
@@ -31,9 +30,8 @@ static void patience_counts_from_the_best(void **state)
 }
 
 /* Small steps count together. */
-static void gain_adds_up(void **state)
+static void gain_adds_up(void **)
 {
-    UNUSED(state);
     double losses[40];
     for (int i = 0; i < 40; i++) {
         losses[i] = 100 - (i < 20 ? i : 20 + 0.01 * i);
@@ -45,9 +43,8 @@ static void gain_adds_up(void **state)
 }
 
 /* Whatever the values' size and sign, 1 % ends a search that approaches its optimum. */
-static void shares_fit_all_values(void **state)
+static void shares_fit_all_values(void **)
 {
-    UNUSED(state);
     const double offsets[] = { 0, 1, -1, 50, -50 };
     const double scales[] = { 1e-9, 1, 1e9 };
     for (size_t o = 0; o < ARRAY_LEN(offsets); o++) {
@@ -63,18 +60,16 @@ static void shares_fit_all_values(void **state)
     }
 }
 
-static void infinite_values_are_values(void **state)
+static void infinite_values_are_values(void **)
 {
-    UNUSED(state);
     const double losses[] = { (double)NAN, HUGE_VAL, HUGE_VAL, 1, 2, 2, 2, 2 };
     struct patience patience = { .trials = 3, .gain = 1, .relative = true };
     assert_int_equal(ends_at(losses, 8, patience), 7);
 }
 
-static void what_goes_on_is_forgotten(void **state)
+static void what_goes_on_is_forgotten(void **)
 {
-    UNUSED(state);
-    struct improvements self = { .list = { 0 } };
+    struct improvements self = { .list = {} };
     improve_add(&self, (struct improvement){ .trial = 0, .done = 1, .loss = 2 });
     improve_add(&self, (struct improvement){ .trial = 1, .done = 2, .loss = 1 });
     const struct patience patience = { .trials = 4 };
@@ -85,10 +80,9 @@ static void what_goes_on_is_forgotten(void **state)
 }
 
 /* A front gains what its volume grows by. */
-static void fronts_grow(void **state)
+static void fronts_grow(void **)
 {
-    UNUSED(state);
-    struct improvements self = { .list = { 0 } };
+    struct improvements self = { .list = {} };
     const struct patience patience = { .trials = 3, .gain = 5, .relative = true };
     double front[] = { 0, 1, 1, 0, 0.5, 0.5 };
     improve_add_front(&self, (struct improvement){ .trial = 0, .done = 1 },

@@ -10,7 +10,7 @@
 static void expect_rows(const char *text, const char *unit, const char *want)
 {
     struct csv_table table = { .rows = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     const char *got_unit = NULL;
     assert_ok(json_rows_read(str_from(text), &table, &got_unit, &err), &err);
     AUTO_FREE char *got = json_dump_line(table.rows);
@@ -20,9 +20,8 @@ static void expect_rows(const char *text, const char *unit, const char *want)
     csv_table_fini(&table);
 }
 
-static void every_shape_has_rows(void **state)
+static void every_shape_has_rows(void **)
 {
-    UNUSED(state);
     static const char want[] = "[{\"a\":1,\"b\":\"x\"},{\"a\":2,\"b\":\"}\"}]";
     static const char *const lines[] = {
         "{\"a\":1,\"b\":\"x\"}\n\n{\"a\":2,\"b\":\"}\"}\n",
@@ -44,9 +43,8 @@ static void every_shape_has_rows(void **state)
 }
 
 /* An object alone is a row if nothing in it is a list of objects. */
-static void one_object_is_one_row(void **state)
+static void one_object_is_one_row(void **)
 {
-    UNUSED(state);
     static const char *const rows[] = {
         "{\"params\":{\"a\":1},\"metrics\":{\"b\":2}}",
         "{\"id\":1,\"steps\":[1,2],\"values\":[3,4]}",
@@ -61,9 +59,8 @@ static void one_object_is_one_row(void **state)
     expect_rows("[]", "item", "[]");
 }
 
-static void faults_have_places(void **state)
+static void faults_have_places(void **)
 {
-    UNUSED(state);
     static const char *const cases[][2] = {
         { "{\"a\":1}\n\n{\"a\":\n 2,\n 3}\n", "line 5 " },
         { "{\"a\":1}\n{\"a\":1\n", "line 2 " },
@@ -74,7 +71,7 @@ static void faults_have_places(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct csv_table table = { .rows = NULL };
-        struct err err = { 0 };
+        struct err err = {};
         const char *unit = NULL;
         enum err_code code = json_rows_read(str_from(cases[i][0]), &table, &unit, &err);
         assert_int_equal(code, ERR_INVALID);
@@ -82,9 +79,8 @@ static void faults_have_places(void **state)
     }
 }
 
-static void python_is_json(void **state)
+static void python_is_json(void **)
 {
-    UNUSED(state);
     static const char *const cases[][2] = {
         { "{'a': True, 'b': None, 'c': (1,), 'd': (1, -2.5e-05)}",
           "{\"a\": true, \"b\": null, \"c\": [1], \"d\": [1, -2.5e-05]}" },

@@ -41,9 +41,8 @@ static const struct {
     { "Bc2 Rs2 Rs2", 99, 0, UINT64_MAX, "PPT" },
 };
 
-static void test_known_answers(void **state)
+static void test_known_answers(void **)
 {
-    UNUSED(state);
     for (size_t row = 0; row < ARRAY_LEN(rows); row++) {
         struct keep_entry trials[RANKED_MAX];
         struct trial_files files[RANKED_MAX];
@@ -65,13 +64,45 @@ static void test_known_answers(void **state)
             rank = text[3] == '|' ? 0 : rank + 1;
         }
         keep_plan(&(struct keep_ranking){ trials, len, rows[row].size, rows[row].run,
-                                          rows[row].shortage, NULL },
+                                          rows[row].shortage, NULL, 0 },
                   files);
         for (size_t i = 0; i < len; i++) {
-            fates[i] = "PKTD"[files[i].fate];
+            fates[i] = "PKTSD"[files[i].fate];
         }
         if (strcmp(fates, rows[row].fates) != 0) {
             fail_msg("row %zu: got %s, expected %s", row, fates, rows[row].fates);
+        }
+    }
+}
+
+static void test_losers_keep_their_smallest_files(void **)
+{
+    static const struct keep_entry trials[] = { { 1, 0, 0, STANDING_BEST },
+                                                { 2, 0, 1, STANDING_RUNNER_UP },
+                                                { 3, 0, 2, STANDING_LOSER },
+                                                { 4, 0, 3, STANDING_LOSER } };
+    static const struct {
+        uint64_t size, shortage;
+        const char *fates;
+    } cases[] = { { 26, 0, "PKSS" },
+                  { 25, 0, "PKSD" },
+                  { 22, 0, "PKDD" },
+                  { 26, 10, "PTSS" },
+                  { 26, 11, "PTSD" } };
+    for (size_t row = 0; row < ARRAY_LEN(cases); row++) {
+        struct trial_files files[ARRAY_LEN(trials)];
+        for (size_t i = 0; i < ARRAY_LEN(trials); i++) {
+            files[i] = (struct trial_files){ .large_bytes = 10,
+                                             .loser_bytes = 3,
+                                             .state = FILES_STORED };
+        }
+        keep_plan(&(struct keep_ranking){ .trials = trials,
+                                          .len = ARRAY_LEN(trials),
+                                          .size = cases[row].size,
+                                          .shortage = cases[row].shortage },
+                  files);
+        for (size_t i = 0; i < ARRAY_LEN(trials); i++) {
+            assert_int_equal("PKTSD"[files[i].fate], cases[row].fates[i]);
         }
     }
 }
@@ -115,9 +146,8 @@ static void check_fates(const struct keep_ranking *ranking,
     }
 }
 
-static void test_random_rankings(void **state)
+static void test_random_rankings(void **)
 {
-    UNUSED(state);
     for (unsigned seed = 0; seed < 20000; seed++) {
         struct rng rng = rng_stream(seed, 0, str_from("keep"), RNG_SUGGEST);
         struct keep_entry trials[RANKED_MAX];
@@ -142,6 +172,7 @@ static void test_random_rankings(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = { TEST(test_known_answers),
+                                        TEST(test_losers_keep_their_smallest_files),
                                         TEST(test_random_rankings) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

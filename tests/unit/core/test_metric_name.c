@@ -11,9 +11,8 @@ static void expect_goal(const char *name, const char *goal)
     assert_string_equal(!known ? "unknown" : max ? "max" : "min", goal);
 }
 
-static void goals_need_a_conclusive_name(void **state)
+static void goals_need_a_conclusive_name(void **)
 {
-    UNUSED(state);
     expect_goal("val/Acc1", "max");
     expect_goal("mean_test_neg_log_loss", "max");
     expect_goal("validation-mlogloss", "min");
@@ -25,14 +24,15 @@ static void goals_need_a_conclusive_name(void **state)
     expect_goal("power", "unknown");
     expect_goal("accumulated", "unknown");
     expect_goal("rank_test_score", "unknown");
+    expect_goal("Mean reciprocal rank", "max");
+    expect_goal("reciprocal_rank_std", "unknown");
     expect_goal("loss_scale", "unknown");
     expect_goal("value", "unknown");
     expect_goal("", "unknown");
 }
 
-static void validation_metrics_are_preferred(void **state)
+static void validation_metrics_are_preferred(void **)
 {
-    UNUSED(state);
     static const char *const ascending[] = {
         "split0_test_score", "train_acc", "mcc",  "loss", "auc",
         "mean_test_score",   "val_mcc",   "value"

@@ -17,9 +17,8 @@ static struct metric_batch *read_list(const char *text)
     return batch;
 }
 
-static void what_clients_send_is_taken(void **state)
+static void what_clients_send_is_taken(void **)
 {
-    UNUSED(state);
     struct metric_batch *batch = read_list(
         "{\"key\": \"loss\", \"value\": 0.25, \"timestamp\": 17, \"step\": 3},"
         "{\"key\": \"val acc\", \"value\": -2, \"timestamp\": 18},"
@@ -37,7 +36,7 @@ static void what_clients_send_is_taken(void **state)
     metric_batch_destroy(batch);
 }
 
-static void the_rest_is_left_alone(void **state)
+static void the_rest_is_left_alone(void **)
 {
     static const char *const others[] = {
         "",
@@ -54,7 +53,6 @@ static void the_rest_is_left_alone(void **state)
         "{\"key\": \"\xc3\xa4\", \"value\": 1, \"timestamp\": 1}",
         "{\"key\": \"a\", \"value\": 1, \"timestamp\": 1},",
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(others); i++) {
         assert_null(read_list(others[i]));
     }

@@ -34,13 +34,12 @@ static void check(struct open_trials *open,
     assert_int_equal(open->list.len, len);
 }
 
-static void any_state_of_knowledge(void **state)
+static void any_state_of_knowledge(void **)
 {
-    UNUSED(state);
     static const enum trial_state states[] = { TRIAL_FINISHED, TRIAL_QUEUED,
                                                TRIAL_PRUNED, TRIAL_FAILED };
     struct rng rng = rng_stream(1, 0, str_from(""), RNG_TEST);
-    struct open_trials open = { 0 };
+    struct open_trials open = {};
     struct history history;
     double x = 0;
     history_init(&history, 1);

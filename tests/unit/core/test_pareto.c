@@ -83,9 +83,8 @@ static void check_golden(const json_t *golden)
     assert_near(pareto_volume(finite, reference), volume, 1e-12 * volume);
 }
 
-static void agrees_with_optuna(void **state)
+static void agrees_with_optuna(void **)
 {
-    UNUSED(state);
     json_error_t error;
     json_t *golden = json_load_file(GOLDEN "/fronts.json", 0, &error);
     assert_non_null(golden);
@@ -146,9 +145,8 @@ rank_by_definition(const struct results *r, size_t i, const uint32_t *rank)
     return least;
 }
 
-static void ranks_follow_from_who_beats_whom(void **state)
+static void ranks_follow_from_who_beats_whom(void **)
 {
-    UNUSED(state);
     for (uint64_t number = 0; number < 500; number++) {
         struct grid grid;
         uint32_t rank[MOST];
@@ -188,9 +186,8 @@ static double count_cells(struct results results, const uint32_t *among, size_t 
 
 static const double corner[DIMS_MAX] = { SIDE, SIDE, SIDE, SIDE, SIDE };
 
-static void volume_is_what_is_beaten(void **state)
+static void volume_is_what_is_beaten(void **)
 {
-    UNUSED(state);
     uint32_t all[MOST];
     for (uint32_t i = 0; i < MOST; i++) {
         all[i] = i;
@@ -204,9 +201,8 @@ static void volume_is_what_is_beaten(void **state)
 }
 
 /* Each one chosen adds as much as any other would. */
-static void chosen_add_most(void **state)
+static void chosen_add_most(void **)
 {
-    UNUSED(state);
     for (uint64_t number = 0; number < 100; number++) {
         struct grid grid;
         uint32_t chosen[MOST];
@@ -232,9 +228,8 @@ static void chosen_add_most(void **state)
 
 /* ---- the rest ---- */
 
-static void constraints_come_first(void **state)
+static void constraints_come_first(void **)
 {
-    UNUSED(state);
     const double nan = (double)NAN;
     const double rows[] = { 0, 0, 5, 5, 4, 6, 6, 6, 1, 1, 0, 9, 1, 1, 2, 2 };
     const double missed[] = { 2, 0, 0, 0, 0.5, 0.5, nan, nan };
@@ -244,9 +239,8 @@ static void constraints_come_first(void **state)
     assert_memory_equal(rank, wanted, sizeof rank);
 }
 
-static void infinite_numbers_are_numbers(void **state)
+static void infinite_numbers_are_numbers(void **)
 {
-    UNUSED(state);
     const double inf = HUGE_VAL;
     const double rows[] = { inf, 0, 1, 1, inf, inf, 2, 2, inf, 0 };
     const struct results results = { rows, 5, 2 };
@@ -269,9 +263,8 @@ static void infinite_numbers_are_numbers(void **state)
     assert_int_equal(chosen[0], 0);
 }
 
-static void many_are_ranked(void **state)
+static void many_are_ranked(void **)
 {
-    UNUSED(state);
     size_t len = 100000;
     double *AUTO_FREE rows = mem_alloc_array(2 * len, sizeof *rows);
     uint32_t *AUTO_FREE rank = mem_alloc_array(len, sizeof *rank);

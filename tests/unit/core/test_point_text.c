@@ -17,12 +17,11 @@ static const struct history_point points[] = {
     { 4, 10, (double)NAN },
 };
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
     struct history_point back[ARRAY_LEN(points)];
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(4096);
-    UNUSED(state);
     point_text_add(points, ARRAY_LEN(points), &text);
     assert_int_equal(text.len, ARRAY_LEN(points) * POINT_TEXT_LEN);
     assert_true(str_is_utf8(strbuf_str(&text)));
@@ -30,11 +29,10 @@ static void test_round_trip(void **state)
     assert_memory_equal(back, points, sizeof points);
 }
 
-static void test_other_text(void **state)
+static void test_other_text(void **)
 {
     struct history_point point;
     char text[POINT_TEXT_LEN + 1];
-    UNUSED(state);
     memset(text, 'A', sizeof text);
     assert_int_equal(point_text_read(str_from_n(text, POINT_TEXT_LEN), &point, NULL),
                      ERR_OK);

@@ -109,7 +109,7 @@ static void expect(const struct policy *policy,
     };
     const char *asked = target.scope == SCOPE_HOME ? "cRNXWOM" : "REDGCAX";
     struct principal who = named(policy, name);
-    char got[MAY_NR + 1] = { 0 };
+    char got[MAY_NR + 1] = {};
     size_t len = 0;
     for (enum policy_action action = 0; action < MAY_NR; action++) {
         bool allowed = policy_may(policy, &who, action, target);
@@ -125,9 +125,8 @@ static void expect(const struct policy *policy,
     }
 }
 
-static void every_role_on_every_object(void **state)
+static void every_role_on_every_object(void **)
 {
-    UNUSED(state);
     /* clang-format off */
     static const char *const rows[][7] = {
         /* who             home       plain      vision     secret     cat's sweep  its own */
@@ -176,9 +175,8 @@ static void every_role_on_every_object(void **state)
     expect(policy, "bob", experiment(POLICY_ANY), "RX");
 }
 
-static void a_home_without_users(void **state)
+static void a_home_without_users(void **)
 {
-    UNUSED(state);
     AUTO_POLICY struct policy *policy = policy_create();
     policy_add_subject(policy, (struct subject_row){ .id = LAB, .name = "@lab" });
     assert_false(policy_has_users(policy));
@@ -188,9 +186,8 @@ static void a_home_without_users(void **state)
     expect(policy, "agent", experiment(PLAIN), "");
 }
 
-static void precedence_of_grants(void **state)
+static void precedence_of_grants(void **)
 {
-    UNUSED(state);
     enum {
         NO = PERMISSION_NONE,
         RD = PERMISSION_READ,
@@ -236,9 +233,8 @@ static void precedence_of_grants(void **state)
     }
 }
 
-static void run_on_one_experiment(void **state)
+static void run_on_one_experiment(void **)
 {
-    UNUSED(state);
     AUTO_POLICY struct policy *policy = people();
     grant(policy, DAN, POLICY_ANY, PERMISSION_MANAGE);
     expect(policy, "dan", experiment(VISION), "REDGCA");
@@ -248,12 +244,11 @@ static void run_on_one_experiment(void **state)
     expect(policy, "dan", experiment(POLICY_ANY), "REDGCA");
 }
 
-static void hidden_is_reported_as_absent(void **state)
+static void hidden_is_reported_as_absent(void **)
 {
-    UNUSED(state);
     AUTO_POLICY struct policy *policy = team();
     struct principal cat = policy_user(policy, "cat", NULL);
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(
         policy_check(policy, &cat, MAY_EDIT, experiment(SECRET), "x", &err),
         ERR_NOTFOUND);
@@ -262,9 +257,8 @@ static void hidden_is_reported_as_absent(void **state)
     assert_non_null(strstr(err.msg, "needs EDIT on x"));
 }
 
-static void groups_from_a_proxy(void **state)
+static void groups_from_a_proxy(void **)
 {
-    UNUSED(state);
     AUTO_POLICY struct policy *policy = team();
     struct principal dan = policy_user(policy, "Dan", "staff| LAB,,gone");
     assert_string_equal(dan.name, "dan");
@@ -277,9 +271,8 @@ static void groups_from_a_proxy(void **state)
     assert_false(policy_includes(policy, "bob", &trial));
 }
 
-static void revocation_reaches_existing_principals(void **state)
+static void revocation_reaches_existing_principals(void **)
 {
-    UNUSED(state);
     AUTO_POLICY struct policy *before = team();
     struct principal by_token = policy_token(before, "bob", 999);
     struct principal by_account = policy_account(before, DAN_UID);
@@ -297,9 +290,8 @@ static void revocation_reaches_existing_principals(void **state)
     assert_false(policy_reads_all(after, &by_token));
 }
 
-static void many_users_and_grants(void **state)
+static void many_users_and_grants(void **)
 {
-    UNUSED(state);
     AUTO_POLICY struct policy *policy = policy_create();
     for (uint32_t user = 1; user <= 100; user++) {
         AUTO_FREE char *name = mem_printf("u%u", user);

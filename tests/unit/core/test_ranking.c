@@ -37,43 +37,37 @@ static void check(double (*value_of)(struct rng *rng, size_t i))
     ranking_fini(&ranking);
 }
 
-static double any(struct rng *rng, size_t i)
+static double any(struct rng *rng, size_t)
 {
-    UNUSED(i);
     return rng_normal(rng);
 }
 
-static double few(struct rng *rng, size_t i)
+static double few(struct rng *rng, size_t)
 {
-    UNUSED(i);
     uint64_t value = rng_below(rng, 7);
     return value == 5 ? HUGE_VAL : value == 6 ? -HUGE_VAL : (double)value;
 }
 
-static double ascending(struct rng *rng, size_t i)
+static double ascending(struct rng *, size_t i)
 {
-    UNUSED(rng);
     return (double)i;
 }
 
-static double descending(struct rng *rng, size_t i)
+static double descending(struct rng *, size_t i)
 {
-    UNUSED(rng);
     return -(double)i;
 }
 
-static void places_are_those_of_sorting(void **state)
+static void places_are_those_of_sorting(void **)
 {
-    UNUSED(state);
     check(any);
     check(few);
     check(ascending);
     check(descending);
 }
 
-static void both_zeros_are_noticed(void **state)
+static void both_zeros_are_noticed(void **)
 {
-    UNUSED(state);
     struct ranking ranking = { .zeros = { false } };
     assert_int_equal(ranking_len(&ranking), 0);
     ranking_add(&ranking, 1);

@@ -8,9 +8,8 @@
 #include "base/rng.h"
 #include "tests/lib/test.h"
 
-static void numbers_tell_trial_and_run(void **state)
+static void numbers_tell_trial_and_run(void **)
 {
-    UNUSED(state);
     static const uint32_t trials[] = { 0, 7, RUNS_TRIALS_MAX - 1 };
     for (size_t i = 0; i < ARRAY_LEN(trials); i++) {
         for (uint32_t run = 1; run <= RUNS_MAX; run++) {
@@ -23,9 +22,8 @@ static void numbers_tell_trial_and_run(void **state)
     }
 }
 
-static void seeds_differ(void **state)
+static void seeds_differ(void **)
 {
-    UNUSED(state);
     uint32_t seeds[3 * RUNS_MAX];
     size_t len = 0;
     assert_int_equal(seed_of_run(42, 0), 42);
@@ -43,9 +41,8 @@ static void seeds_differ(void **state)
     assert_int_equal(seed_of_run(seeds[5], 0), seeds[5]);
 }
 
-static void values_come_together(void **state)
+static void values_come_together(void **)
 {
-    UNUSED(state);
     static const double values[] = { 1, 2, 9, 4 };
     struct repeat_rules rules = { .most = 4 };
     struct run_summary all = runs_summarize(&rules, values, 4);
@@ -61,15 +58,14 @@ static void values_come_together(void **state)
 
 /* Of two trials that are equally good, one is taken for worse about as seldom as said,
  * both ways together. */
-static void margins_hold(void **state)
+static void margins_hold(void **)
 {
-    UNUSED(state);
     const struct repeat_rules rules = { .most = 5 };
     struct rng rng = rng_stream(7, 0, STR_LIT("noise"), RNG_TEST);
     uint32_t wrong = 0;
     for (int i = 0; i < 4000; i++) {
         struct run_summary pair[2];
-        struct run_noise noise = { 0 };
+        struct run_noise noise = {};
         for (size_t k = 0; k < 2; k++) {
             double values[5];
             for (size_t n = 0; n < 5; n++) {

@@ -2,7 +2,9 @@
 /* test_shell_text.c – values in a shell's text, read back by bash itself. */
 #include "tests/lib/test.h"
 
+#include "base/shell_word.h"
 #include "base/strbuf.h"
+#include "core/spec/shell_arguments.h"
 #include "core/spec/shell_text.h"
 
 #include <stdio.h>
@@ -72,9 +74,8 @@ static void run_bash(const char *script, struct strbuf *out)
     assert_int_equal(status, 0);
 }
 
-static void bash_reads_back_what_was_meant(void **state)
+static void bash_reads_back_what_was_meant(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text; /* '@' is the value */
         const char *out;
@@ -116,9 +117,8 @@ static void bash_reads_back_what_was_meant(void **state)
 }
 
 /* Where bash reads data as code again only harmless values may stand. */
-static void uncertain_places_take_plain_values_only(void **state)
+static void uncertain_places_take_plain_values_only(void **)
 {
-    UNUSED(state);
     static const char *const table[] = {
         "eval @",
         "echo `echo @`",
@@ -156,9 +156,8 @@ static void uncertain_places_take_plain_values_only(void **state)
     assert_int_equal(shell_scan_value(&scan), SHELL_DOLLAR);
 }
 
-static void programs_need_no_shell(void **state)
+static void programs_need_no_shell(void **)
 {
-    UNUSED(state);
     static const char *const without[] = {
         "",
         "python train.py --lr {lr} -c {config}",
@@ -192,12 +191,52 @@ static void programs_need_no_shell(void **state)
     }
 }
 
+/* What bash prints when "--resume 'a b'" is appended; nullptr: the text is refused. */
+static void appended_arguments_reach_the_program(void **)
+{
+#define SHOW "/usr/bin/printf '<%s>' x"
+    static const struct {
+        const char *text, *printed;
+    } cases[] = {
+        { SHOW, "<x><--resume><a b>" },
+        { "cd / && A=1 " SHOW " 2>&1 # it's; done\n", "<x><--resume><a b>" },
+        { "p=$(/bin/echo ')'; /bin/true)\n/bin/true\nexec " SHOW
+          " \\\n $(/bin/echo y)z$p\n",
+          "<x><yz)><--resume><a b>" },
+        { SHOW " \"$@\" | /bin/cat", "<x><--resume><a b>" },
+        { SHOW " \"$0\" \"$1\"", "<x><--resume><a b>" },
+        { SHOW " | /bin/cat", nullptr },
+        { SHOW "; echo done", nullptr },
+        { "/bin/true && " SHOW, nullptr },
+        { "if true; then " SHOW "; fi", nullptr },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        const char *words[] = { "bash", "-e", "-c", cases[i].text };
+        struct shell_forward forward;
+        assert_code(shell_forward_find(words, ARRAY_LEN(words), &forward, nullptr),
+                    cases[i].printed != nullptr ? ERR_OK : ERR_INVALID);
+        if (cases[i].printed == nullptr) {
+            continue;
+        }
+        AUTO_STRBUF struct strbuf line = STRBUF_INIT(1000);
+        AUTO_STRBUF struct strbuf printed = STRBUF_INIT(1000);
+        strbuf_adds(&line, "bash -c ");
+        shell_word_add(text_or(forward.text, cases[i].text), "\n", &line);
+        strbuf_addf(&line, " %s --resume 'a b'",
+                    forward.needs_name ? SHELL_FORWARD_NAME : "");
+        run_bash(strbuf_cstr(&line), &printed);
+        assert_string_equal(strbuf_cstr(&printed), cases[i].printed);
+        mem_free(forward.text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(bash_reads_back_what_was_meant),
         TEST(uncertain_places_take_plain_values_only),
         TEST(programs_need_no_shell),
+        TEST(appended_arguments_reach_the_program),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,9 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void steps_are_the_nearest_doubles(void **state)
+static void steps_are_the_nearest_doubles(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space("  a: {float: [0, 1], step: 0.1}\n"
                                              "  b: {float: [-0.35, 2], step: 0.05}\n"
                                              "  c: {float: [1e-6, 3e-6], step: 1e-7}\n"
@@ -52,9 +51,8 @@ static void steps_are_the_nearest_doubles(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void grid_points_are_tidy_and_inside(void **state)
+static void grid_points_are_tidy_and_inside(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_space("  a: {float: [0.001, 1000], scale: log, grid: 7}\n"
                        "  b: {float: [0, 1], grid: 11}\n"
@@ -75,9 +73,8 @@ static void grid_points_are_tidy_and_inside(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void encoding_checks_values(void **state)
+static void encoding_checks_values(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space("  i: {int: [1, 9], step: 2}\n"
                                              "  f: {float: [0, 1]}\n"
                                              "  k: [red, 2, true]\n",
@@ -105,7 +102,7 @@ static void encoding_checks_values(void **state)
     };
     for (size_t t = 0; t < ARRAY_LEN(table); t++) {
         double v = -99.0;
-        struct err err = { 0 };
+        struct err err = {};
         enum err_code code =
             space_encode(spec->space, table[t].param, table[t].value, &v, &err);
         if (isnan(table[t].v)) {
@@ -120,9 +117,8 @@ static void encoding_checks_values(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void sizes(void **state)
+static void sizes(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_space("  a: {int: [1, 10]}\n  b: [x, y, z]\n", "");
     assert_int_equal(space_size(spec->space), 30);
@@ -135,9 +131,8 @@ static void sizes(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void json_keeps_types_and_drops_inactive(void **state)
+static void json_keeps_types_and_drops_inactive(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_space("  f: {float: [0, 1]}\n  i: {int: [0, 5]}\n"
                        "  k: [1, \"1\", true, \"q\\\"\"]\n",
@@ -151,9 +146,8 @@ static void json_keeps_types_and_drops_inactive(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void conditions_follow_their_order(void **state)
+static void conditions_follow_their_order(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space("  c: {int: [0, 1], when: b == 1}\n"
                                              "  b: {int: [0, 1], when: a == 1}\n"
                                              "  a: {int: [0, 1]}\n",
@@ -167,9 +161,8 @@ static void conditions_follow_their_order(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void logscale_agrees_with_libm(void **state)
+static void logscale_agrees_with_libm(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(3, 0, STR_LIT("log"), RNG_TEST);
     for (int i = 0; i < 20000; i++) {
         double x = exp(1400 * rng_uniform(&rng) - 700);

@@ -122,15 +122,14 @@ static const struct row ROWS[] = {
     { NULL, "forbid: [c < 3]\n", { 1, 4, NONE }, true, true, { 1, 4, NONE } },
 };
 
-static void points_map_by_name_and_value(void **state)
+static void points_map_by_name_and_value(void **)
 {
-    UNUSED(state);
     struct sweep_spec *from = spec_rig_space(FIRST, "");
     for (size_t t = 0; t < ARRAY_LEN(ROWS); t++) {
         const struct row *row = &ROWS[t];
         struct sweep_spec *to =
             spec_rig_space(row->to != NULL ? row->to : FIRST, row->more);
-        double x[LEN + 1] = { 0 };
+        double x[LEN + 1] = {};
         assert_int_equal(space_map_point(from->space, to->space, row->x, x), row->maps);
         for (size_t i = 0; row->maps && i < to->space->len; i++) {
             assert_true(x[i] == row->mapped[i]
@@ -143,9 +142,8 @@ static void points_map_by_name_and_value(void **state)
     sweep_spec_destroy(from);
 }
 
-static void layout_is_names_kinds_and_items(void **state)
+static void layout_is_names_kinds_and_items(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *space;
         bool same;

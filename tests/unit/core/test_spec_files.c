@@ -26,7 +26,7 @@ static bool read_fixture(const char *folder,
                          struct strbuf *out)
 {
     char *AUTO_FREE path = mem_printf("%s/%s/%s%s", FIXTURES, folder, stem, suffix);
-    struct err err = { 0 };
+    struct err err = {};
     strbuf_init(out, YAML_BYTES_MAX);
     return fsx_read_file(path, out, &err) == ERR_OK;
 }
@@ -54,11 +54,11 @@ static enum err_code parse_text(const char *stem,
 
 static void check_bad(const char *stem)
 {
-    struct strbuf AUTO_STRBUF text = { 0 };
-    struct strbuf AUTO_STRBUF mlproject = { 0 };
-    struct strbuf AUTO_STRBUF expected = { 0 };
+    struct strbuf AUTO_STRBUF text = {};
+    struct strbuf AUTO_STRBUF mlproject = {};
+    struct strbuf AUTO_STRBUF expected = {};
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_true(read_fixture("bad", stem, ".yaml", &text));
     (void)read_fixture("bad", stem, ".MLproject", &mlproject);
     assert_true(read_fixture("bad", stem, ".err", &expected));
@@ -86,14 +86,14 @@ static void check_same_points(const struct sweep_spec *a, const struct sweep_spe
 
 static void check_ok(const char *stem)
 {
-    struct strbuf AUTO_STRBUF text = { 0 };
-    struct strbuf AUTO_STRBUF mlproject = { 0 };
+    struct strbuf AUTO_STRBUF text = {};
+    struct strbuf AUTO_STRBUF mlproject = {};
     struct strbuf AUTO_STRBUF printed = STRBUF_INIT(YAML_BYTES_MAX);
     struct strbuf AUTO_STRBUF again = STRBUF_INIT(YAML_BYTES_MAX);
     struct strbuf AUTO_STRBUF keys = STRBUF_INIT(4096);
     struct sweep_spec *spec = NULL;
     struct sweep_spec *reparsed = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_true(read_fixture("ok", stem, ".yaml", &text));
     (void)read_fixture("ok", stem, ".MLproject", &mlproject);
     assert_ok(parse_text(stem, &text, &mlproject, &spec, &err), &err);
@@ -130,15 +130,13 @@ static size_t each_file(const char *folder, void (*check)(const char *stem))
     return files;
 }
 
-static void wrong_files_give_their_error(void **state)
+static void wrong_files_give_their_error(void **)
 {
-    UNUSED(state);
     assert_true(each_file("bad", check_bad) >= BAD_FILES_MIN);
 }
 
-static void right_files_survive_printing(void **state)
+static void right_files_survive_printing(void **)
 {
-    UNUSED(state);
     assert_true(each_file("ok", check_ok) >= OK_FILES_MIN);
 }
 

@@ -7,9 +7,8 @@
 #include "base/mem.h"
 #include "core/spec/spec_secret.h"
 
-static void test_texts(void **state)
+static void test_texts(void **)
 {
-    UNUSED(state);
     static const char *const texts[][2] = {
         { "project: {git: 'https://a:pw@h/x.git', rev: v1} # mine\nname: a # b\n",
           "project: {git: 'https://h/x.git', rev: v1} # mine\nname: a # b\n" },

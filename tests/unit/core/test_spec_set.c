@@ -54,12 +54,11 @@ static const struct row ROWS[] = {
       "tags: {team: x}\nforbid: [\"C > 1 and opt.lr == \\\"a\\\"\"]\n" },
 };
 
-static void keys_are_set_where_they_stand(void **state)
+static void keys_are_set_where_they_stand(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(ROWS); i++) {
         const struct row *row = &ROWS[i];
-        struct err err = { 0 };
+        struct err err = {};
         struct strbuf AUTO_STRBUF out = STRBUF_INIT(4096);
         struct strbuf AUTO_STRBUF want = STRBUF_INIT(4096);
         enum err_code code =
@@ -74,10 +73,9 @@ static void keys_are_set_where_they_stand(void **state)
     }
 }
 
-static void unusual_files_are_written_anew(void **state)
+static void unusual_files_are_written_anew(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     struct strbuf AUTO_STRBUF out = STRBUF_INIT(4096);
     assert_ok(spec_text_set("{sweep: 1, budget: {trials: 3}}", "t.yaml",
                             "budget.trials", "4", &out, &err),
@@ -99,9 +97,8 @@ static void unusual_files_are_written_anew(void **state)
     assert_string_equal(strbuf_cstr(&out), "keep_files: {best: 9}\n");
 }
 
-static void what_cannot_be_set_is_said(void **state)
+static void what_cannot_be_set_is_said(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *key, *value, *words;
     } table[] = {
@@ -116,7 +113,7 @@ static void what_cannot_be_set_is_said(void **state)
         { "budget.trials", "", "budget.trials" },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        struct err err = { 0 };
+        struct err err = {};
         struct strbuf AUTO_STRBUF out = STRBUF_INIT(4096);
         assert_int_equal(spec_text_set(FILE_TEXT, "t.yaml", table[i].key,
                                        table[i].value, &out, &err),

@@ -5,8 +5,12 @@
 
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "core/spec/former_defaults.h"
+#include "core/spec/results.h"
 #include "core/spec/spec_facts.h"
 #include "core/spec/sweep_spec.h"
+#include "core/stored_rules.h"
+#include "pruners/registry.h"
 #include "samplers/registry.h"
 #include "tests/unit/core/spec_rig.h"
 
@@ -17,9 +21,8 @@
 #define SPACE  "space:\n  x: {float: [0, 1]}\n  y: [a, b]\n"
 #define BUDGET "budget: {trials: 10}\n"
 
-static void defaults(void **state)
+static void defaults(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_must(BASE SPACE BUDGET, NULL);
     assert_string_equal(spec->project.path, ".");
     assert_true(spec->project.package);
@@ -55,30 +58,81 @@ static void defaults(void **state)
 
 static void check_sampler(const char *search, bool old_rules, const char *expected)
 {
-    char *AUTO_FREE text = mem_printf("%s%s", BASE SPACE BUDGET, search);
+    char *AUTO_FREE file = mem_printf("%s%s", BASE SPACE BUDGET, search);
+    char *AUTO_FREE text = former_defaults_add(file, old_rules ? 1 : SWEEP_RULES);
     const struct sweep_spec_input input = { .text = text,
                                             .text_len = strlen(text),
                                             .source = "t.yaml",
-                                            .samplers = &sampler_registry_all,
-                                            .rules =
-                                                old_rules ? &(uint32_t){ 1 } : NULL };
+                                            .samplers = &sampler_registry_all };
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(sweep_spec_parse(&input, &spec, &err), &err);
     assert_string_equal(spec->sampler->name, expected);
+    assert_int_equal(spec->space->keeps_spelling, !old_rules);
     sweep_spec_destroy(spec);
 }
 
 /* Stored sweeps that named none have `tpe`, and files may set options of it alone. */
-static void samplers_by_default(void **state)
+static void samplers_by_default(void **)
 {
-    UNUSED(state);
     check_sampler("", false, "auto");
     check_sampler("search: {seed: 7}\n", false, "auto");
     check_sampler("search: {startup_trials: 5}\n", false, "tpe");
     check_sampler("", true, "tpe");
     check_sampler("search: {seed: 7}\n", true, "tpe");
     check_sampler("search: {sampler: random}\n", true, "random");
+}
+
+static struct sweep_spec *parse_by_rules(const char *text, uint32_t rules)
+{
+    const struct sweep_spec_input input = { .text = text,
+                                            .text_len = strlen(text),
+                                            .source = "t.yaml",
+                                            .samplers = &sampler_registry_all,
+                                            .pruners = &pruner_registry_all,
+                                            .rules = &rules };
+    struct sweep_spec *spec = nullptr;
+    struct err err = {};
+    assert_ok(sweep_spec_parse(&input, &spec, &err), &err);
+    return spec;
+}
+
+static void
+check_goals(const char *keys, uint32_t rules, enum goal goal, enum goal stop)
+{
+    AUTO_FREE char *file =
+        mem_printf("sweep: 1\nname: s\ncommand: x\n" SPACE BUDGET "%s", keys);
+    AUTO_FREE char *stored = former_defaults_add(file, rules);
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = parse_by_rules(stored, SWEEP_RULES);
+    assert_int_equal(results_at(spec, objectives_len(spec) - 1)->goal, goal);
+    assert_int_equal(spec->stop_goal, stop);
+
+    /* As an agent of the last release reads it. */
+    former_defaults_state_goals(&stored, rules);
+    AUTO_SWEEP_SPEC struct sweep_spec *sent = parse_by_rules(stored, 11);
+    assert_int_equal(results_at(sent, objectives_len(sent) - 1)->goal, goal);
+}
+
+#define STOP_BY(metric) "\nstop: {pruner: median, metric: " metric "}\n"
+
+static void goals_follow_names_except_in_stored_sweeps(void **)
+{
+    const uint32_t now = SWEEP_RULES;
+    check_goals("objective: {metric: val_accuracy}", now, GOAL_MAX, GOAL_MAX);
+    check_goals("objective: {metric: val_accuracy}", 11, GOAL_MIN, GOAL_MIN);
+    check_goals("objective: {metric: acc, goal: min}", now, GOAL_MIN, GOAL_MIN);
+    check_goals("objective: {metric: accuracy_drop}", now, GOAL_MIN, GOAL_MIN);
+    check_goals("objective: {metric: y}", now, GOAL_MIN, GOAL_MIN);
+    check_goals("objectives: [{metric: loss}, {metric: f1}]", now, GOAL_MAX, GOAL_MIN);
+    check_goals("objectives: [{metric: loss}, {metric: f1}]", 11, GOAL_MIN, GOAL_MIN);
+    check_goals("objective: {metric: acc}" STOP_BY("loss"), now, GOAL_MAX, GOAL_MIN);
+    check_goals("objective: {metric: acc}" STOP_BY("y"), now, GOAL_MAX, GOAL_MAX);
+    check_goals("objective: {metric: loss}" STOP_BY("acc"), now, GOAL_MIN, GOAL_MAX);
+    check_goals("objective: {metric: loss}" STOP_BY("acc"), 11, GOAL_MIN, GOAL_MIN);
+    check_goals("objective: {metric: acc, goal: maximize}" STOP_BY("loss"), 11,
+                GOAL_MAX, GOAL_MAX);
+    check_goals("objective: {metric: score, goal: min}" STOP_BY("val_score"), now,
+                GOAL_MIN, GOAL_MIN);
 }
 
 static void check_diff(const char *a_text, const char *b_text, const char *expected)
@@ -95,9 +149,8 @@ static void check_diff(const char *a_text, const char *b_text, const char *expec
     sweep_spec_destroy(b);
 }
 
-static void differences_are_named(void **state)
+static void differences_are_named(void **)
 {
-    UNUSED(state);
     check_diff(BASE SPACE BUDGET, BASE SPACE BUDGET, "");
     /* Comments, order of keys, spellings and given defaults make no difference. */
     check_diff(BASE SPACE BUDGET,
@@ -135,9 +188,8 @@ static bool only_budget_and_retry(const char *more)
     return only;
 }
 
-static void some_differences_may_be_allowed(void **state)
+static void some_differences_may_be_allowed(void **)
 {
-    UNUSED(state);
     assert_true(only_budget_and_retry(SPACE BUDGET));
     assert_true(only_budget_and_retry(SPACE "budget: {trials: 11, time: 1h}\n"
                                             "run: {retry: {oom: 1}}\n"));
@@ -147,9 +199,8 @@ static void some_differences_may_be_allowed(void **state)
         "space: {x: {float: [0, 1]}, y: [a, b], budget: [a]}\n" BUDGET));
 }
 
-static void mlproject_changes_are_seen(void **state)
+static void mlproject_changes_are_seen(void **)
 {
-    UNUSED(state);
     static const char text[] = "sweep: 1\nname: p\nproject: {path: p}\n"
                                "objective: {metric: m}\n" SPACE BUDGET;
     struct sweep_spec *a = spec_rig_must(text, "entry_points: {main: {command: run}}");
@@ -162,9 +213,8 @@ static void mlproject_changes_are_seen(void **state)
 }
 
 /* What is read before the whole file can be. */
-static void projects_alone(void **state)
+static void projects_alone(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         const char *path; /* NULL: an error */
@@ -181,7 +231,7 @@ static void projects_alone(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         struct project project = { .path = NULL };
-        struct err err = { 0 };
+        struct err err = {};
         enum err_code code = sweep_spec_parse_project(
             table[i].text, strlen(table[i].text), "t.yaml", &project, &err);
         if (table[i].path == NULL) {
@@ -199,9 +249,8 @@ static void projects_alone(void **state)
     }
 }
 
-static void trials_offered(void **state)
+static void trials_offered(void **)
 {
-    UNUSED(state);
     static const char grid[] =
         "sweep: 1\nname: g\ncommand: ./t\nobjective: {metric: m}\n"
         "space:\n  a: {int: [1, 4]}\n  b: [x, y, z]\n"
@@ -219,9 +268,8 @@ static void trials_offered(void **state)
 }
 
 /* A cell that was enqueued does not run twice, but an enqueued point does. */
-static void enqueued_cells_count_once(void **state)
+static void enqueued_cells_count_once(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *more;
         uint64_t trials;
@@ -249,9 +297,8 @@ static void enqueued_cells_count_once(void **state)
 }
 
 /* `order` and `sum` are short for expressions of `forbid`. */
-static void relations_are_forbidden(void **state)
+static void relations_are_forbidden(void **)
 {
-    UNUSED(state);
 #define SHARES                                                                         \
     "space: {x: {float: [0, 1]}, b-1: {int: [-1, 1]}, y: {float: [0, 1], step: "       \
     "0.1}}\n"
@@ -266,9 +313,8 @@ static void relations_are_forbidden(void **state)
         "");
 }
 
-static void objectives(void **state)
+static void objectives(void **)
 {
-    UNUSED(state);
     const struct objective min = { .goal = GOAL_MIN };
     const struct objective max = { .goal = GOAL_MAX };
     const double nan_value = (double)NAN;
@@ -280,9 +326,8 @@ static void objectives(void **state)
     assert_false(objective_better(&min, nan_value, nan_value));
 }
 
-static void one_constraint_needs_no_list(void **state)
+static void one_constraint_needs_no_list(void **)
 {
-    UNUSED(state);
     static const char *const same[] = { "constraints: [size < 20e3]\n",
                                         "constraints: size < 20e3\n",
                                         "constraints: {is: size < 20e3, read: last}\n",
@@ -298,9 +343,8 @@ static void one_constraint_needs_no_list(void **state)
     }
 }
 
-static void one_text_with_several_constraints(void **state)
+static void one_text_with_several_constraints(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_must(
         BASE SPACE BUDGET "constraints: [size < 2 and 5 <= fps, hits and misses > 1]\n",
         NULL);
@@ -312,9 +356,8 @@ static void one_text_with_several_constraints(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void facts_agree_with_the_parser(void **state)
+static void facts_agree_with_the_parser(void **)
 {
-    UNUSED(state);
     static const char *const files[] = {
         "objective: {metric: m}\n# sampler: grid, read: min\n",
         "objective: {metric: m, read: max}\nsearch: {sampler: 'grid', seed: 7}\n",
@@ -344,6 +387,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(defaults),
         TEST(samplers_by_default),
+        TEST(goals_follow_names_except_in_stored_sweeps),
         TEST(differences_are_named),
         TEST(some_differences_may_be_allowed),
         TEST(mlproject_changes_are_seen),

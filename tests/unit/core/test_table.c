@@ -28,9 +28,8 @@ static void expect_cells(const char *text, char sep, const char *want)
     strbuf_fini(&cells.cell);
 }
 
-static void cells_are_separated(void **state)
+static void cells_are_separated(void **)
 {
-    UNUSED(state);
     expect_cells("a, b,\"c,\"\"d\"\"\"\r\n1,,\"x\ny\"\r2\n", ',',
                  "[a][ b][c,\"d\"]/[1][][x\ny]/[2]/");
     expect_cells("a\t\"b\tc\"\n", '\t', "[a][b\tc]/");
@@ -43,9 +42,8 @@ static void cells_are_separated(void **state)
                  "[1][tensor(0.5, device='x')][f(][2]/");
 }
 
-static void rules_are_passed_over(void **state)
+static void rules_are_passed_over(void **)
 {
-    UNUSED(state);
     struct cell_reader cells = { .text = STR_LIT("|---|:--|\r\n+===+===+\n-1|2\n"),
                                  .line = 1 };
     cell_reader_skip_rules(&cells);
@@ -63,9 +61,8 @@ expect_number(const char *text, char decimal, enum cell_kind is, double want)
     }
 }
 
-static void numbers_are_read_in_whole_or_not_at_all(void **state)
+static void numbers_are_read_in_whole_or_not_at_all(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         double value;
@@ -131,9 +128,8 @@ static void numbers_are_read_in_whole_or_not_at_all(void **state)
     }
 }
 
-static void headers_are_told_from_other_lines(void **state)
+static void headers_are_told_from_other_lines(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *names, *row;
         char sep;

@@ -19,9 +19,8 @@ static struct figure_point scattered(size_t i)
                                   fmod(0.5 + (double)i * 0.5698402910, 1) };
 }
 
-static void test_labels_wrap_at_separators_and_keep_their_end(void **state)
+static void test_labels_wrap_at_separators_and_keep_their_end(void **)
 {
-    UNUSED(state);
     AUTO_LABEL struct label two = label_wrap("encoder.attention_dropout", 8, 90, 2);
     assert_int_equal(two.lines.len, 2);
     assert_string_equal(two.lines.ptr[0], "encoder.attention_");
@@ -36,9 +35,8 @@ static void test_labels_wrap_at_separators_and_keep_their_end(void **state)
     assert_int_equal(none.lines.len, 0);
 }
 
-static void test_similar_names_keep_what_tells_them_apart(void **state)
+static void test_similar_names_keep_what_tells_them_apart(void **)
 {
-    UNUSED(state);
     static const char *const items[] = { "none", "resnet_18_with_a_long_suffix",
                                          "resnet_101_with_a_long_suffix" };
     struct label_names names = { items, ARRAY_LEN(items), 8, 60, 1 };
@@ -65,9 +63,8 @@ static void assert_ticks(struct scale scale, const char *expected, size_t minor)
     assert_int_equal(ticks.minor_len, minor);
 }
 
-static void test_ticks(void **state)
+static void test_ticks(void **)
 {
-    UNUSED(state);
     assert_ticks(scale_numbers(-0.21, 0.61, false), "−0.2 0.0 0.2 0.4 0.6", 0);
     assert_ticks(scale_numbers(0, 6.1e-6, false), "0 2×10^−6 4×10^−6 6×10^−6", 0);
     assert_ticks(scale_numbers(1e7, 2e7, false),
@@ -80,9 +77,8 @@ static void test_ticks(void **state)
     assert_ticks(scale_numbers(0.21, 0.29, true), "0.22 0.24 0.26 0.28", 0);
 }
 
-static void test_levels_are_round_and_follow_the_values(void **state)
+static void test_levels_are_round_and_follow_the_values(void **)
 {
-    UNUSED(state);
     struct figure_surface surface = { .title = "loss" };
     for (size_t i = 0; i < 100; i++) {
         double value = i < 95 ? 0.1013 + 0.001 * (double)i : 731.5;
@@ -119,9 +115,8 @@ static double area_of(const struct outline *outline)
     return fabs(area);
 }
 
-static void test_outline_closes_along_the_border_and_has_holes(void **state)
+static void test_outline_closes_along_the_border_and_has_holes(void **)
 {
-    UNUSED(state);
     double distances[41 * 41];
     for (size_t i = 0; i < ARRAY_LEN(distances); i++) {
         size_t row = i / 41;
@@ -160,16 +155,14 @@ static double bowl_error(size_t len, double noise)
     return worst;
 }
 
-static void test_kriging_interpolates_and_averages_noise(void **state)
+static void test_kriging_interpolates_and_averages_noise(void **)
 {
-    UNUSED(state);
     assert_true(bowl_error(40, 0) < 0.02);
     assert_true(bowl_error(120, 0.2) < 0.1);
 }
 
-static void test_text_is_escaped(void **state)
+static void test_text_is_escaped(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(SVG_BYTES_MAX);
     AUTO_FIGURE struct figure figure = { .title =
                                              "<a>&\x01\xff\xef\xbf\xbe]]>\xe5\xad" };
@@ -196,9 +189,8 @@ static void add_everything(struct figure *figure, struct scale scale)
     }
 }
 
-static void test_extreme_ranges_give_finite_coordinates(void **state)
+static void test_extreme_ranges_give_finite_coordinates(void **)
 {
-    UNUSED(state);
     static const double ranges[][2] = {
         { -DBL_MAX, DBL_MAX },
         { DBL_TRUE_MIN, DBL_MAX },
@@ -222,9 +214,8 @@ static void test_extreme_ranges_give_finite_coordinates(void **state)
     }
 }
 
-static void test_size_is_bounded_by_the_area(void **state)
+static void test_size_is_bounded_by_the_area(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(SVG_BYTES_MAX);
     AUTO_FIGURE struct figure figure = { .title = "t" };
     struct figure_axis axis = { scale_numbers(0, 1, false), "x" };

@@ -335,7 +335,7 @@ static void garbage_on_the_control_socket_is_ignored(void **state)
     rig_line(attempt.out, line, sizeof line);
     assert_int_equal(send(attempt.control, "", 0, MSG_NOSIGNAL), 0);
     assert_int_equal(send(attempt.control, "garbage", 7, MSG_NOSIGNAL), 7);
-    char large[512] = { 0 };
+    char large[512] = {};
     assert_int_equal(send(attempt.control, large, sizeof large, MSG_NOSIGNAL), 512);
     rig_order(&attempt, HELPER_TERM, HELPER_GRACE_DEFAULT);
     rig_ended(&attempt, &ended);

@@ -357,7 +357,7 @@ static void called_by_hand_it_says_what_it_is(void **state)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         int status = 0;
         int ends[2];
-        char text[64] = { 0 };
+        char text[64] = {};
         assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
         pid_t pid = fork();
         assert_true(pid >= 0);

@@ -28,7 +28,7 @@ static void check_rows(const struct row *rows, size_t len)
     }
 }
 
-static void knows_the_names_of_this_machine(void **state)
+static void knows_the_names_of_this_machine(void **)
 {
     static const char *const ours[] = {
         "127.0.0.1:5000",
@@ -59,7 +59,6 @@ static void knows_the_names_of_this_machine(void **state)
         "[::1].page.example",
         "mybox",
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(ours); i++) {
         struct row row = { { .host = ours[i] }, ACCESS_GIVEN };
         check_rows(&row, 1);
@@ -70,7 +69,7 @@ static void knows_the_names_of_this_machine(void **state)
     }
 }
 
-static void tells_pages_by_what_browsers_say(void **state)
+static void tells_pages_by_what_browsers_say(void **)
 {
     static const struct row rows[] = {
         { { .host = HERE, .origin = "http://" HERE }, ACCESS_GIVEN },
@@ -109,11 +108,10 @@ static void tells_pages_by_what_browsers_say(void **state)
         { { .method = "OPTIONS", .host = HERE, .origin = "http://page.example" },
           ACCESS_FOREIGN_PAGE },
     };
-    UNUSED(state);
     check_rows(rows, ARRAY_LEN(rows));
 }
 
-static void wants_json_where_there_is_a_body(void **state)
+static void wants_json_where_there_is_a_body(void **)
 {
     static const struct row rows[] = {
         { { .method = "POST", .host = HERE }, ACCESS_GIVEN },
@@ -137,14 +135,12 @@ static void wants_json_where_there_is_a_body(void **state)
             .takes_file = true },
           ACCESS_GIVEN },
     };
-    UNUSED(state);
     check_rows(rows, ARRAY_LEN(rows));
 }
 
 /* Each refusal fits into an error's message and says what to do. */
-static void says_what_to_do(void **state)
+static void says_what_to_do(void **)
 {
-    UNUSED(state);
     for (int i = ACCESS_GIVEN + 1; i < ACCESS_NR; i++) {
         const char *reason = access_reason((enum access_verdict)i);
         assert_true(strlen(reason) < ERR_MSG_SIZE);

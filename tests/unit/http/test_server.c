@@ -194,7 +194,7 @@ static const char *ask(struct world *w, const char *bytes)
 
 static void world_begin(struct world *w, size_t head_bytes)
 {
-    struct err err = { 0 };
+    struct err err = {};
     *w = (struct world){ .answer = STRBUF_INIT(ANSWER_MAX) };
     tmpdir_init(&w->dir);
     assert_int_equal(uv_loop_init(&w->loop), 0);
@@ -233,10 +233,9 @@ static void world_fini(struct world *w)
 
 /* ---- tests ---- */
 
-static void answers_at_once_and_later(void **state)
+static void answers_at_once_and_later(void **)
 {
     struct world w;
-    UNUSED(state);
     world_init(&w);
     const char *got =
         ask(&w, "POST /echo HTTP/1.1\r\n" CLOSE "Content-Length: 5\r\n\r\nhello");
@@ -249,10 +248,9 @@ static void answers_at_once_and_later(void **state)
     world_fini(&w);
 }
 
-static void answers_a_head_without_the_body(void **state)
+static void answers_a_head_without_the_body(void **)
 {
     struct world w;
-    UNUSED(state);
     world_init(&w);
     const char *got = ask(&w, "HEAD /later HTTP/1.1\r\n" CLOSE "\r\n");
     assert_non_null(strstr(got, "HTTP/1.1 200 OK\r\n"));
@@ -265,7 +263,7 @@ static void answers_a_head_without_the_body(void **state)
 }
 
 /* The same part as the reader has not got yet, and nothing of what it has. */
-static void knows_which_part_is_wanted(void **state)
+static void knows_which_part_is_wanted(void **)
 {
     static const struct {
         struct range_headers head;
@@ -288,7 +286,6 @@ static void knows_which_part_is_wanted(void **state)
         { { .if_none_match = "\"b\", W/\"a\"" }, { 304, 0, 0 } },
         { { .if_none_match = "\"b\"" }, { 200, 0, 10 } },
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct part part = range_select(&cases[i].head, "\"a\"", 10);
         assert_int_equal(part.status, cases[i].part.status);
@@ -297,10 +294,9 @@ static void knows_which_part_is_wanted(void **state)
     }
 }
 
-static void takes_requests_one_after_another(void **state)
+static void takes_requests_one_after_another(void **)
 {
     struct world w;
-    UNUSED(state);
     world_init(&w);
     const char *got =
         ask(&w, "GET /later HTTP/1.1\r\nHost: x\r\n\r\n"
@@ -323,10 +319,9 @@ static const char *ask_big(struct world *w, const char *what)
     return ask_n(w, big.ptr, big.len);
 }
 
-static void refuses_large_bodies_with_words(void **state)
+static void refuses_large_bodies_with_words(void **)
 {
     struct world w;
-    UNUSED(state);
     world_init(&w);
     const char *got = ask_big(&w, "POST /echo");
     assert_non_null(strstr(got, "HTTP/1.1 413 "));
@@ -374,10 +369,9 @@ static const char *ask_gzip(struct world *w, size_t n, size_t cut)
     return ask_packed(w, packed, len);
 }
 
-static void reads_gzip_and_no_bombs(void **state)
+static void reads_gzip_and_no_bombs(void **)
 {
     struct world w;
-    UNUSED(state);
     world_init(&w);
     assert_non_null(strstr(ask_gzip(&w, 7, 0), "\r\n\r\nzzzzzzz"));
     assert_non_null(strstr(ask_gzip(&w, 1000000, 0), "HTTP/1.1 413 "));
@@ -394,10 +388,9 @@ static void reads_gzip_and_no_bombs(void **state)
     world_fini(&w);
 }
 
-static void puts_bodies_into_files(void **state)
+static void puts_bodies_into_files(void **)
 {
     struct world w;
-    UNUSED(state);
     world_init(&w);
     const char *got =
         ask(&w, "PUT /file HTTP/1.1\r\n" CLOSE "Content-Length: 4\r\n\r\ndata");
@@ -406,10 +399,9 @@ static void puts_bodies_into_files(void **state)
     world_fini(&w);
 }
 
-static void streams_pieces(void **state)
+static void streams_pieces(void **)
 {
     struct world w;
-    UNUSED(state);
     world_init(&w);
     const char *got = ask(&w, "GET /stream HTTP/1.1\r\n" CLOSE "\r\n");
     assert_non_null(strstr(got, "text/event-stream"));
@@ -422,10 +414,9 @@ static void streams_pieces(void **state)
 }
 
 /* The end of a chunked body is an empty chunk; without it its reader knows. */
-static void asks_for_more_when_it_is_read(void **state)
+static void asks_for_more_when_it_is_read(void **)
 {
     struct world w;
-    UNUSED(state);
     world_init(&w);
     const char *got = ask(&w, "GET /source HTTP/1.1\r\n" CLOSE "\r\n");
     assert_non_null(strstr(got, "asked \r\n"));
@@ -442,10 +433,9 @@ static void asks_for_more_when_it_is_read(void **state)
 }
 
 /* A client that will never hear anything must not keep the server from closing. */
-static void closes_with_open_requests(void **state)
+static void closes_with_open_requests(void **)
 {
     struct world w;
-    UNUSED(state);
     world_init(&w);
     AUTO_FD int fd = client_connect(w.address);
     static const char text[] = "GET /never HTTP/1.1\r\nHost: x\r\n\r\n";
@@ -458,11 +448,10 @@ static void closes_with_open_requests(void **state)
 
 /* A path is the same with and without the prefix; one that only begins alike has none.
  */
-static void leaves_out_the_prefix(void **state)
+static void leaves_out_the_prefix(void **)
 {
     static const char *const paths[] = { "/a%20b", "/lab/a%20b", "//lab//a%20b" };
     struct world w;
-    UNUSED(state);
     world_init(&w);
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         AUTO_FREE char *head =
@@ -476,11 +465,10 @@ static void leaves_out_the_prefix(void **state)
     world_fini(&w);
 }
 
-static void has_room_for_heads_as_told(void **state)
+static void has_room_for_heads_as_told(void **)
 {
     static const size_t rooms[] = { 0, 16384 };
     AUTO_STRBUF struct strbuf request = STRBUF_INIT(ANSWER_MAX);
-    UNUSED(state);
     strbuf_adds(&request, "GET /path HTTP/1.1\r\n" CLOSE "X-Long: ");
     for (size_t i = 0; i < 20000; i++) {
         strbuf_addc(&request, 'x');
@@ -495,12 +483,11 @@ static void has_room_for_heads_as_told(void **state)
     }
 }
 
-static void says_why_it_cannot_listen(void **state)
+static void says_why_it_cannot_listen(void **)
 {
     struct world w;
-    struct err err = { 0 };
+    struct err err = {};
     struct http_server *second = NULL;
-    UNUSED(state);
     world_init(&w);
     struct http_config config = { .loop = &w.loop, .listen = w.address };
     assert_code(http_server_create(&config, &second, &err), ERR_EXISTS);

@@ -30,13 +30,12 @@ static struct agent_point parse_point(struct str word)
     return point;
 }
 
-static void test_cases(void **state)
+static void test_cases(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_STRBUF struct strbuf curve = STRBUF_INIT(1024);
-        struct duplicates duplicates = { 0 };
-        struct metric_points out = { 0 };
+        struct duplicates duplicates = {};
+        struct metric_points out = {};
         struct str rest = str_from(cases[i][0]);
         for (struct str word; str_split_next(&rest, ' ', &word);) {
             struct agent_point point = parse_point(word);
@@ -56,9 +55,8 @@ static void test_cases(void **state)
 }
 
 /* Here the digit after the colon is the time, and also the value. */
-static void test_last_value(void **state)
+static void test_last_value(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *points;
         double last;
@@ -69,11 +67,11 @@ static void test_last_value(void **state)
         { "l1:1 l3:3 l2:2", 3 },      /* asynchronous */
         { "p3:9 l0:1 l2:4 l1:2", 4 }, /* asynchronous, and also printed */
     };
-    for (size_t i = 0; i < 2 * ARRAY_LEN(timed); i++) {
-        struct duplicates duplicates = { .keeps_both = i % 2 == 1 };
-        struct metric_points out = { 0 };
+    for (size_t i = 0; i < ARRAY_LEN(timed); i++) {
+        struct duplicates duplicates = {};
+        struct metric_points out = {};
         struct reducer reducer = { .len = 0 };
-        struct str rest = str_from(timed[i / 2].points);
+        struct str rest = str_from(timed[i].points);
         for (struct str word; str_split_next(&rest, ' ', &word);) {
             struct agent_point point = parse_point(word);
             point.time_ms = (int64_t)point.value;
@@ -87,17 +85,16 @@ static void test_last_value(void **state)
             reducer_add(&reducer, (struct report_point){ point->step, point->time_ms,
                                                          point->value });
         }
-        assert_true(reducer_value(&reducer, READ_LAST, NULL) == timed[i / 2].last);
+        assert_true(reducer_value(&reducer, READ_LAST, NULL) == timed[i].last);
         duplicates_fini(&duplicates);
         vec_fini(&out.items);
     }
 }
 
-static void test_waiting_is_bounded(void **state)
+static void test_waiting_is_bounded(void **)
 {
-    UNUSED(state);
-    struct duplicates duplicates = { 0 };
-    struct metric_points out = { 0 };
+    struct duplicates duplicates = {};
+    struct metric_points out = {};
     struct agent_point first = parse_point(STR_LIT("p1:0.5"));
     struct agent_point second = parse_point(STR_LIT("p2:0.4"));
     duplicates_add(&duplicates, POINT_PRINTED, &first, &out);

@@ -18,11 +18,11 @@ static void
 hits_of(struct log_rule *rules, size_t len, const char *text, struct strbuf *out)
 {
     struct metric_rules *all = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(metric_rules_create(NULL, 0, &all, &err), &err);
     assert_ok(metric_rules_add_log(all, rules, len, &err), &err);
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     struct str rest = str_from(text);
     struct str line;
     while (str_split_next(&rest, '\n', &line)) {
@@ -40,9 +40,8 @@ hits_of(struct log_rule *rules, size_t len, const char *text, struct strbuf *out
     metric_rules_destroy(all);
 }
 
-static void lines_set_off_what_they_match(void **state)
+static void lines_set_off_what_they_match(void **)
 {
-    UNUSED(state);
     static struct log_rule rules[] = { { tags, LOG_TAG }, { bad, LOG_FAIL_SWEEP } };
     static const struct {
         const char *text;
@@ -65,16 +64,15 @@ static void lines_set_off_what_they_match(void **state)
 
 /* A pattern that takes its time on each line takes an attempt's share, no more; what
  * was not searched is counted. */
-static void slow_patterns_have_a_share(void **state)
+static void slow_patterns_have_a_share(void **)
 {
-    UNUSED(state);
     struct log_rule rules[] = { { slow, LOG_NO_RETRY } };
     struct metric_rules *all = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(metric_rules_create(NULL, 0, &all, &err), &err);
     assert_ok(metric_rules_add_log(all, rules, 1, &err), &err);
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     char line[1000];
     memset(line, 'a', sizeof line);
     size_t lines = 10000;

@@ -80,9 +80,8 @@ check_text(enum metric_file_kind kind, const char *text, const char *expected)
     }
 }
 
-static void formats_are_told_apart(void **state)
+static void formats_are_told_apart(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         const char *points;
@@ -110,9 +109,8 @@ static void formats_are_told_apart(void **state)
     check_text(METRIC_FILE_TABLE, "loss\n0.5\n0.25\n", "loss#0=0.5 loss#1=0.25");
 }
 
-static void a_table_that_is_written_anew_says_what_is_new(void **state)
+static void a_table_that_is_written_anew_says_what_is_new(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_open(&rig, METRIC_FILE_TEXT, "");
     assert_true(feed(&rig, STR_LIT("epoch,loss\n1,0.5\n2,0.4\n")));
@@ -127,9 +125,8 @@ static void a_table_that_is_written_anew_says_what_is_new(void **state)
     rig_close(&rig);
 }
 
-static void an_object_that_is_replaced_gives_each_state(void **state)
+static void an_object_that_is_replaced_gives_each_state(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_open(&rig, METRIC_FILE_TEXT, "");
     struct metric_sink sink = sink_of(&rig);
@@ -146,9 +143,8 @@ static void an_object_that_is_replaced_gives_each_state(void **state)
     rig_close(&rig);
 }
 
-static void what_was_there_before_gives_only_the_columns(void **state)
+static void what_was_there_before_gives_only_the_columns(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_open(&rig, METRIC_FILE_TABLE, "");
     metric_file_mute(rig.file, true);
@@ -159,9 +155,25 @@ static void what_was_there_before_gives_only_the_columns(void **state)
     rig_close(&rig);
 }
 
-static void long_lines_are_passed_over(void **state)
+static void a_quoted_cell_may_have_several_lines(void **)
 {
-    UNUSED(state);
+    static const char *const texts[] = {
+        "epoch,sample,loss\n1,one,0.5\n2,\"a cat,\n\nloss=7 \"\"or\"\"\n8,9\",0.25\n",
+        "epoch,sample,loss\r\n1,\"a\nb\",0.5\r\n2,\"\n\",0.25\r\n",
+        "epoch;sample;loss\n1;\"a,\nb\";0,5\n2;c;0,25\n",
+        "epoch\tsample\tloss\n1\t\"a\nb\"\t0.5\n2\tc\t0.25\n",
+        /* Quotes that were not meant to open. */
+        "epoch,loss,sample\n1,0.5,\"a\n2,0.25,\"b\n",
+        "epoch\tsample\tloss\n1\t\"a\t0.5\n2\tc\t0.25\n",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        check_text(METRIC_FILE_TABLE, texts[i], "loss#1=0.5 loss#2=0.25");
+        check_text(METRIC_FILE_TEXT, texts[i], "loss#1=0.5 loss#2=0.25");
+    }
+}
+
+static void long_lines_are_passed_over(void **)
+{
     static char line[3 * LINE_BYTES_MAX];
     struct rig rig;
     memset(line, 'x', sizeof line);
@@ -177,9 +189,8 @@ static void long_lines_are_passed_over(void **state)
 /* ---- TensorBoard ------------------------------------------------------------------
  */
 
-static void scalars_of_both_versions_are_read(void **state)
+static void scalars_of_both_versions_are_read(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(1 << 20);
     event_file_begin(&bytes);
     event_file_simple(&bytes, 3, "loss/train", 0.1F);
@@ -199,9 +210,8 @@ static void scalars_of_both_versions_are_read(void **state)
     }
 }
 
-static void damaged_events_end_the_reading(void **state)
+static void damaged_events_end_the_reading(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(1 << 20);
     event_file_begin(&bytes);
     event_file_simple(&bytes, 1, "x", 1);
@@ -230,6 +240,7 @@ int main(void)
         TEST(an_object_that_is_replaced_gives_each_state),
         TEST(what_was_there_before_gives_only_the_columns),
         TEST(long_lines_are_passed_over),
+        TEST(a_quoted_cell_may_have_several_lines),
         TEST(scalars_of_both_versions_are_read),
         TEST(damaged_events_end_the_reading),
     };

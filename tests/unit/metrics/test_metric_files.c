@@ -99,9 +99,8 @@ check_all(enum metric_file_kind kind, const struct example *examples, size_t len
 
 #define CHECK_ALL(kind, examples) check_all(kind, examples, ARRAY_LEN(examples))
 
-static void every_separator_is_found(void **state)
+static void every_separator_is_found(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "epoch,loss\n1,.9\n2,0.5", "1=0.9 2=0.5" },
         { "epoch, loss\r\n1, 0.9\r\n", "1=0.9" },
@@ -130,9 +129,8 @@ static void every_separator_is_found(void **state)
     check(METRIC_FILE_TABLE, wide, sizeof wide - 1, "1=0.5");
 }
 
-static void numbers_are_judged_over_the_file(void **state)
+static void numbers_are_judged_over_the_file(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "epoch,loss\n1,\"1,234.5\"\n", "1=1234.5" },
         { "epoch;loss\n1;1,234\n2;0,9\n", "1=1.234 2=0.9" },
@@ -147,9 +145,8 @@ static void numbers_are_judged_over_the_file(void **state)
     CHECK_ALL(METRIC_FILE_TABLE, examples);
 }
 
-static void no_older_value_takes_the_place_of_the_last(void **state)
+static void no_older_value_takes_the_place_of_the_last(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "epoch,loss\n1,0.9\n2,0.5\n3,diverged\n", "1=0.9 2=0.5 3=NaN" },
         { "epoch,loss\n1,0.9\n2,0.5\n3,\n4,\n", "1=0.9 2=0.5 4=NaN" },
@@ -172,9 +169,8 @@ static void no_older_value_takes_the_place_of_the_last(void **state)
     rig_close(&rig);
 }
 
-static void a_further_header_names_other_metrics(void **state)
+static void a_further_header_names_other_metrics(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "epoch,loss\n1,0.9\n\ntest_loss,test_acc\n0.6,0.93\n", "1=0.9" },
         { "epoch,loss\n1,0.9\ntest_loss,test_acc\n0.6,0.93\n", "1=0.9" },
@@ -195,9 +191,8 @@ static void a_further_header_names_other_metrics(void **state)
     rig_close(&rig);
 }
 
-static void curves_go_on(void **state)
+static void curves_go_on(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "epoch,loss\n0.5,3\n1.0,2\n1.5,1\n", "0=3 1=2 2=1" },
         { "epoch,loss\n1,3\n1.5,2\n2,1\n2,0\n", "1=3 2=2 3=1 3=0" },
@@ -211,9 +206,8 @@ static void curves_go_on(void **state)
     CHECK_ALL(METRIC_FILE_TABLE, examples);
 }
 
-static void folds_give_their_mean(void **state)
+static void folds_give_their_mean(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "fold,epoch,loss\n1,1,4\n1,2,1\n2,1,2\n2,2,2\n3,1,3\n3,2,6\n", "1=3 2=3" },
         /* One may end earlier. */
@@ -235,9 +229,8 @@ static void folds_give_their_mean(void **state)
     CHECK_ALL(METRIC_FILE_TEXT, lines);
 }
 
-static void folds_may_have_files_of_their_own(void **state)
+static void folds_may_have_files_of_their_own(void **)
 {
-    UNUSED(state);
     static const char *const texts[] = { "epoch,loss\n1,4\n2,1\n",
                                          "epoch,loss\n1,2\n" };
     struct rig rig;
@@ -263,9 +256,8 @@ static void folds_may_have_files_of_their_own(void **state)
                      fold_of_path("/w/cv3/b.csv", "/w/*/*.csv"));
 }
 
-static void json_of_any_shape_is_read(void **state)
+static void json_of_any_shape_is_read(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "{\"epoch\": 1, \"loss\": 0.9}\n{\"epoch\": 2, \"loss\": NaN}",
           "1=0.9 2=NaN" },
@@ -297,9 +289,8 @@ static void json_of_any_shape_is_read(void **state)
     CHECK_ALL(METRIC_FILE_TEXT, examples);
 }
 
-static void what_is_written_anew_says_what_is_new(void **state)
+static void what_is_written_anew_says_what_is_new(void **)
 {
-    UNUSED(state);
     static const char *const texts[][2] = {
         { "{\"loss\": [0.9]}", "0=0.9" },
         { "{\"loss\": [0.9, 0.6]}", "1=0.6" },
@@ -327,9 +318,8 @@ static void what_is_written_anew_says_what_is_new(void **state)
 }
 
 /* A whole training on one line. */
-static void long_json_is_read(void **state)
+static void long_json_is_read(void **)
 {
-    UNUSED(state);
     struct rig rig;
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(BYTES_MAX);
     strbuf_adds(&text, "{\"loss\": [0");
@@ -356,7 +346,7 @@ static void check_tool(enum metric_file_kind kind,
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(BYTES_MAX);
     AUTO_FREE char *path = mem_printf("%s/%s", FIXTURES, file);
-    struct err err = { 0 };
+    struct err err = {};
     struct rig rig;
     assert_ok(fsx_read_file(path, &text, &err), &err);
     rig_open(&rig, kind, name);
@@ -367,9 +357,8 @@ static void check_tool(enum metric_file_kind kind,
     rig_close(&rig);
 }
 
-static void files_of_other_tools_are_read(void **state)
+static void files_of_other_tools_are_read(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *file;
         enum metric_file_kind kind;

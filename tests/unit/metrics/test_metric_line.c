@@ -14,7 +14,7 @@
 static struct metric_rules *rules_of(const struct metric_source *sources, size_t len)
 {
     struct metric_rules *rules = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(metric_rules_create(sources, len, &rules, &err), &err);
     return rules;
 }
@@ -28,7 +28,7 @@ static void points_wanted(const struct metric_rules *rules,
 {
     struct metric_names *names = metric_names_create();
     metric_names_want(names, wanted);
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     struct str rest = str_from(text);
     struct str line;
     while (str_split_next(&rest, '\n', &line)) {
@@ -71,9 +71,8 @@ check_cases(const struct metric_rules *rules, const struct line_case *cases, siz
     }
 }
 
-static void test_tokens(void **state)
+static void test_tokens(void **)
 {
-    UNUSED(state);
     static const struct line_case cases[] = {
         { "", "" },
         { "nothing to see here", "" },
@@ -95,7 +94,7 @@ static void test_tokens(void **state)
         { "Epoch: 3 loss: 0.25 acc: 0.5", "loss#3=0.25 acc#3=0.5" },
         { "epoch=2 step=40 loss=1", "loss#40=1" },
         { "iter: 4 x=1\niteration: 5 x=1\nround=6 x=1", "x#4=1 x#5=1 x#6=1" },
-        { "step=2 x=1\nx=5", "x#2=1 x#1=5" },
+        { "step=2 x=1\nx=5", "x#2=1 x#2=5" },
         { "step=7", "" },
         { "global_step=40 x=1\nglobal_step=80 x=2",
           "global_step#40=40 x#40=1 global_step#80=80 x#80=2" },
@@ -115,6 +114,10 @@ static void test_tokens(void **state)
         { "a.b-c/d_e=5", "a.b-c/d_e#0=5" },
         { "=5 : 5 = :", "" },
         { "a==5", "" },
+        { "P @10: 1\nP @20: 2\nP @10: 3", "P @10#0=1 P @20#0=2 P @10#1=3" },
+        { "ask @bob: 1\n @10: 2", "" },
+        { "Mean rank: 4\nMean reciprocal rank: 0.5",
+          "Mean rank#0=4 Mean reciprocal rank#0=0.5" },
         { "a=b=5", "" },
         { "x=1\rx=2\rx=3", "x#0=1 x#1=2 x#2=3" },
         { "x=1 epoch=0.5\nx=2 epoch=1\nx=3 epoch=1.5",
@@ -140,9 +143,8 @@ static void test_tokens(void **state)
 }
 
 /* As people and frameworks print them. */
-static void test_names(void **state)
+static void test_names(void **)
 {
-    UNUSED(state);
     static const struct line_case cases[] = {
         { "accuracy = 0.95 | loss : 0.5", "accuracy#0=0.95 loss#0=0.5" },
         { "INFO:root:loss=0.2", "loss#0=0.2" },
@@ -202,10 +204,33 @@ static void test_names(void **state)
     metric_rules_destroy(rules);
 }
 
-/* What the sweep file calls a metric is found whatever joins its words. */
-static void test_wanted_names(void **state)
+static void test_a_step_between_name_and_value(void **)
 {
-    UNUSED(state);
+    static const struct line_case cases[] = {
+        { "Valid MRR at step 75: 0.31\nValid MRR at step 150: 0.4",
+          "Valid MRR#75=0.31 Valid MRR#150=0.4" },
+        { "2026-01-02 10:11:12,345 INFO     Valid HITS@1 at step 5: 2",
+          "Valid HITS@1#5=2" },
+        { "loss at epoch 3: 0.5, acc: 0.9", "loss#3=0.5 acc#3=0.9" },
+        { "loss after epoch 3/10 = 0.5", "loss#3=0.5" },
+        { "Average loss at step 1,000: 4.5", "Average loss#1000=4.5" },
+        { "loss at the end of Epoch [12]:0.5", "loss#12=0.5" },
+        { "Accuracy of the network at step 75: 31 %", "Accuracy#75=31" },
+        { "Epoch 7: best acc at epoch 3: 0.9", "best acc#7=0.9" },
+        { "RMSE for fold 2: 0.5", "RMSE#0=0.5" },
+        { "best epoch at step 75: 3", "" },
+        { "step 75: 0.31\nAt step 75: 0.31\nEnd of epoch 3: 0.5", "" },
+        { "Saving at step 75: model.pt", "" },
+        { "Results at epoch 3: loss=0.5", "loss#3=0.5" },
+    };
+    struct metric_rules *rules = rules_of(NULL, 0);
+    check_cases(rules, cases, ARRAY_LEN(cases));
+    metric_rules_destroy(rules);
+}
+
+/* What the sweep file calls a metric is found whatever joins its words. */
+static void test_wanted_names(void **)
+{
     static const struct {
         const char *wanted, *text, *points;
     } cases[] = {
@@ -219,7 +244,7 @@ static void test_wanted_names(void **state)
         { "val_loss", "{\"val/loss\": 1, \"val_loss\": 2}",
           "val/loss#0=1 val_loss#0=2" },
         { "loss", "Loss: 1\nloss: 2", "Loss#0=1 loss#0=2" },
-        { "loss", "Epoch 3 Loss: 1\nLoss: 2", "Loss#3=1 Loss#1=2 loss#3=1 loss#1=2" },
+        { "loss", "Epoch 3 Loss: 1\nLoss: 2", "Loss#3=1 Loss#3=2 loss#3=1 loss#3=2" },
         { "loss", "Train loss: 1\nVal loss: 2\nTrain loss: 3\nVal loss: 4",
           "loss#0=1 loss#1=2 Train loss#0=3 loss#2=4" },
         { "rmse", "Fold 1 rmse: 3\nFold 2 rmse: 5\nMean rmse: 4",
@@ -248,9 +273,8 @@ static void test_wanted_names(void **state)
 }
 
 /* A number is read in whole or not at all. */
-static void test_numbers(void **state)
+static void test_numbers(void **)
 {
-    UNUSED(state);
     static const struct line_case cases[] = {
         { "loss=0,75", "loss#0=0.75" },
         { "loss=-1,5e-3 x=12,3456", "loss#0=-0.0015 x#0=12.3456" },
@@ -285,12 +309,11 @@ static void test_numbers(void **state)
     metric_rules_destroy(rules);
 }
 
-static void test_an_unclear_number_is_told_once(void **state)
+static void test_an_unclear_number_is_told_once(void **)
 {
-    UNUSED(state);
     struct metric_rules *rules = rules_of(NULL, 0);
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     metric_line(rules, names, STR_LIT("loss=1,234 x=5,678"), 0, &points);
     assert_int_equal(points.items.len, 0);
     AUTO_FREE char *remark = metric_names_take_remark(names);
@@ -301,9 +324,8 @@ static void test_an_unclear_number_is_told_once(void **state)
     metric_rules_destroy(rules);
 }
 
-static void test_json_lines(void **state)
+static void test_json_lines(void **)
 {
-    UNUSED(state);
     static const struct line_case cases[] = {
         { "{\"loss\": 0.5}", "loss#0=0.5" },
         { "  {\"loss\":0.5,\"acc\":1}  ", "loss#0=0.5 acc#0=1" },
@@ -330,12 +352,11 @@ static void test_json_lines(void **state)
 }
 
 /* Drawings of one line, each ended by a carriage return; then its end. */
-static void test_a_bar_is_read_as_it_is_drawn(void **state)
+static void test_a_bar_is_read_as_it_is_drawn(void **)
 {
-    UNUSED(state);
     struct metric_rules *rules = rules_of(NULL, 0);
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     metric_drawing(rules, names, STR_LIT("epoch=1 loss=9"), 0, &points);
     metric_drawing(rules, names, STR_LIT("epoch=1 loss=8\repoch=1 loss=7"), 5, &points);
     assert_int_equal(points.items.len, 0); /* a better one may follow */
@@ -352,18 +373,16 @@ static void test_a_bar_is_read_as_it_is_drawn(void **state)
     metric_rules_destroy(rules);
 }
 
-static void test_patterns(void **state)
+static void test_patterns(void **)
 {
-    UNUSED(state);
     struct metric_source sources[] = {
         { METRIC_PATTERN,
-          (char *)(uintptr_t) "Accuracy = (?<accuracy>[0-9.]+)%(?: at (?<step>\\d+))?",
-          0.01 }
+          (char[]){ "Accuracy = (?<accuracy>[0-9.]+)%(?: at (?<step>\\d+))?" }, 0.01 }
     };
     static const struct line_case cases[] = {
         { "Cross Validation Accuracy = 50%", "accuracy#0=0.5" },
         { "Accuracy = 25% at 9", "accuracy#9=0.25" },
-        { "Accuracy = 25% at 9 Accuracy = 75%", "accuracy#9=0.25 accuracy#1=0.75" },
+        { "Accuracy = 25% at 9 Accuracy = 75%", "accuracy#9=0.25 accuracy#9=0.75" },
         { "loss=3", "" },
         { "Accuracy = 1.2.3%", "" },
     };
@@ -372,11 +391,9 @@ static void test_patterns(void **state)
     metric_rules_destroy(rules);
 }
 
-static void test_preset(void **state)
+static void test_preset(void **)
 {
-    UNUSED(state);
-    struct metric_source sources[] = { { METRIC_PRESET, (char *)(uintptr_t) "xgboost",
-                                         1 } };
+    struct metric_source sources[] = { { METRIC_PRESET, (char[]){ "xgboost" }, 1 } };
     static const struct line_case cases[] = {
         { "[04:40:01] [17]\tval-merror:0.5\tval-mlogloss:1.25",
           "val-merror#17=0.5 val-mlogloss#17=1.25" },
@@ -387,12 +404,11 @@ static void test_preset(void **state)
     metric_rules_destroy(rules);
 }
 
-static void test_first_source_wins_a_name(void **state)
+static void test_first_source_wins_a_name(void **)
 {
-    UNUSED(state);
     struct metric_source sources[] = {
         { METRIC_OUTPUT, NULL, 1 },
-        { METRIC_PATTERN, (char *)(uintptr_t) "loss=(?<loss>\\d+) (?<rest>\\d+)", 10 }
+        { METRIC_PATTERN, (char[]){ "loss=(?<loss>\\d+) (?<rest>\\d+)" }, 10 }
     };
     static const struct line_case cases[] = {
         { "loss=3 4", "loss#0=3 rest#0=40" },
@@ -402,26 +418,23 @@ static void test_first_source_wins_a_name(void **state)
     metric_rules_destroy(rules);
 }
 
-static void test_bad_rules_are_errors(void **state)
+static void test_bad_rules_are_errors(void **)
 {
-    UNUSED(state);
-    struct metric_source bad[] = { { METRIC_PATTERN, (char *)(uintptr_t) "(?<x>[0-9]+",
-                                     1 },
-                                   { METRIC_PRESET, (char *)(uintptr_t) "nope", 1 } };
+    struct metric_source bad[] = { { METRIC_PATTERN, (char[]){ "(?<x>[0-9]+" }, 1 },
+                                   { METRIC_PRESET, (char[]){ "nope" }, 1 } };
     struct metric_rules *rules = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(metric_rules_create(&bad[0], 1, &rules, &err), ERR_INVALID);
     assert_code(metric_rules_create(&bad[1], 1, &rules, &err), ERR_NOTFOUND);
     assert_string_equal(err.msg, "no metric preset 'nope'");
     assert_null(rules);
 }
 
-static void test_names_are_limited_and_the_rest_counted(void **state)
+static void test_names_are_limited_and_the_rest_counted(void **)
 {
-    UNUSED(state);
     struct metric_rules *rules = rules_of(NULL, 0);
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     for (int round = 0; round < 2; round++) {
         for (int i = 0; i < METRIC_NAMES_PER_ATTEMPT_MAX + 5; i++) {
             char line[32];
@@ -431,7 +444,7 @@ static void test_names_are_limited_and_the_rest_counted(void **state)
     }
     assert_int_equal(points.items.len, 2 * METRIC_NAMES_PER_ATTEMPT_MAX);
     assert_int_equal(metric_names_refused(names), 5);
-    struct agent_point point = { 0 };
+    struct agent_point point = {};
     /* What the program names itself has room of its own. */
     assert_true(metric_names_point(names, STR_LIT("new"), NULL, &point));
     assert_true(metric_names_point(names, STR_LIT("m3"), NULL, &point));
@@ -440,7 +453,7 @@ static void test_names_are_limited_and_the_rest_counted(void **state)
     assert_true(metric_names_point(names, STR_LIT("m3"), &step, &point));
     assert_int_equal(point.step, -4);
     size_t given = 1;
-    for (char name[32]; given < 2 * METRIC_NAMES_LOGGED_MAX; given++) {
+    for (char name[32]; given < (size_t)2 * METRIC_NAMES_LOGGED_MAX; given++) {
         int n = snprintf(name, sizeof name, "given%zu", given);
         if (!metric_names_has_room(names, str_from_n(name, (size_t)n))) {
             break;
@@ -452,18 +465,16 @@ static void test_names_are_limited_and_the_rest_counted(void **state)
     metric_rules_destroy(rules);
 }
 
-static void test_names_of_the_sweep_file_have_room(void **state)
+static void test_names_of_the_sweep_file_have_room(void **)
 {
-    UNUSED(state);
-    struct metric_source sources[] = {
-        { METRIC_OUTPUT, NULL, 1 },
-        { METRIC_PATTERN, (char *)(uintptr_t) "best (?<best>\\d+)", 1 }
-    };
+    struct metric_source sources[] = { { METRIC_OUTPUT, NULL, 1 },
+                                       { METRIC_PATTERN,
+                                         (char[]){ "best (?<best>\\d+)" }, 1 } };
     struct metric_rules *rules = rules_of(sources, 2);
     struct metric_names *names = metric_names_create();
     metric_names_want(names, "loss");
     metric_names_want_groups(names, rules);
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     for (int i = 0; i < METRIC_NAMES_PER_ATTEMPT_MAX; i++) {
         char line[32];
         int n = snprintf(line, sizeof line, "m%d=1", i);
@@ -479,9 +490,8 @@ static void test_names_of_the_sweep_file_have_room(void **state)
     metric_rules_destroy(rules);
 }
 
-static void test_valid_names(void **state)
+static void test_valid_names(void **)
 {
-    UNUSED(state);
     assert_true(metric_name_is_valid(STR_LIT("val/ndcg@5 x")));
     assert_false(metric_name_is_valid(STR_LIT("")));
     assert_false(metric_name_is_valid(STR_LIT("a\nb")));
@@ -498,6 +508,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_tokens),
         TEST(test_names),
+        TEST(test_a_step_between_name_and_value),
         TEST(test_wanted_names),
         TEST(test_numbers),
         TEST(test_an_unclear_number_is_told_once),

@@ -21,7 +21,7 @@ static char *read_all(const char *name, const char *ending)
 {
     AUTO_FREE char *path = mem_printf("%s/%s%s", FIXTURES, name, ending);
     struct strbuf text = STRBUF_INIT(BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(path, &text, &err), &err);
     return strbuf_take(&text);
 }
@@ -32,10 +32,10 @@ static void read_points(const char *preset, const char *text, struct strbuf *out
     const struct metric_source source = { .kind = METRIC_PRESET,
                                           .text = mem_strdup(preset) };
     struct metric_rules *rules = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(metric_rules_create(&source, 1, &rules, &err), &err);
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     struct str rest = str_from(text);
     struct str line;
     while (str_split_next(&rest, '\n', &line)) {
@@ -64,7 +64,7 @@ static void check_file(const char *name)
     read_points(preset, text, &got);
     if (getenv("WINNOW_WRITE") != NULL) {
         AUTO_FREE char *path = mem_printf("%s/%s.points", FIXTURES, name);
-        struct err err = { 0 };
+        struct err err = {};
         assert_ok(fsx_write_atomic(path, got.ptr, got.len, 0644, &err), &err);
         return;
     }
@@ -74,9 +74,8 @@ static void check_file(const char *name)
     }
 }
 
-static void what_programs_print_is_read(void **state)
+static void what_programs_print_is_read(void **)
 {
-    UNUSED(state);
     size_t seen = 0;
     DIR *dir = opendir(FIXTURES);
     assert_non_null(dir);
@@ -92,9 +91,8 @@ static void what_programs_print_is_read(void **state)
     assert_true(seen >= metric_presets_len);
 }
 
-static void every_preset_is_told_apart(void **state)
+static void every_preset_is_told_apart(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < metric_presets_len; i++) {
         assert_ptr_equal(metric_preset_find(metric_presets[i].name),
                          &metric_presets[i]);

@@ -126,12 +126,11 @@ static void add_line(const size_t *sentence, struct strbuf *out)
 static void read_all(struct str text, size_t round, bool shapeless, struct strbuf *out)
 {
     struct metric_rules *rules = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(metric_rules_create(NULL, 0, &rules, &err), &err);
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     names->shapeless = shapeless;
-    names->legacy = round % 4 == 1;
     names->splits_epochs = round % 4 == 2;
     metric_names_use(names, "loss", round % 4 == 3 ? USE_LEAST | USE_PRUNED : 0);
     struct str line;
@@ -162,9 +161,8 @@ static void check_alike(struct str quick, struct str slow)
     }
 }
 
-static void known_shapes_are_read_alike(void **unused)
+static void known_shapes_are_read_alike(void **)
 {
-    UNUSED(unused);
     size_t points = 0;
     for (size_t round = 0; round < ROUNDS; round++) {
         AUTO_STRBUF struct strbuf text = STRBUF_INIT((size_t)1 << 20);

@@ -19,7 +19,7 @@ static char *read_all(const char *name)
 {
     AUTO_FREE char *path = mem_printf("%s/%s", FIXTURES, name);
     struct strbuf text = STRBUF_INIT(BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(path, &text, &err), &err);
     return strbuf_take(&text);
 }
@@ -30,7 +30,7 @@ static void read_text(const char *text,
                       struct metric_points *points)
 {
     struct metric_rules *rules = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(metric_rules_create(NULL, 0, &rules, &err), &err);
     struct str rest = str_from(text);
     struct str line;
@@ -62,7 +62,7 @@ static char *curve_of(const char *objective, const struct metric_points *points)
 
 static void check_row(struct str row)
 {
-    char *columns[COLUMNS] = { 0 };
+    char *columns[COLUMNS] = {};
     struct str cell;
     size_t len = 0;
     while (len < COLUMNS && str_split_next(&row, '\t', &cell)) {
@@ -73,7 +73,7 @@ static void check_row(struct str row)
     AUTO_FREE char *file = mem_printf("%s.txt", columns[0]);
     AUTO_FREE char *text = read_all(file);
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     metric_names_want(names, columns[1]);
     read_text(text, 1000, names, &points);
     AUTO_FREE char *got = curve_of(columns[1], &points);
@@ -88,9 +88,8 @@ static void check_row(struct str row)
     }
 }
 
-static void objectives_are_found(void **state)
+static void objectives_are_found(void **)
 {
-    UNUSED(state);
     AUTO_FREE char *rows = read_all("right.tsv");
     struct str rest = str_from(rows);
     struct str row;
@@ -108,8 +107,8 @@ static char *
 read_series(const char *log, const char *metric, unsigned use, struct strbuf *out)
 {
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
-    struct metric_note note = { 0 };
+    struct metric_points points = {};
+    struct metric_note note = {};
     char *last = NULL;
     metric_names_use(names, metric, use);
     read_text(log, 1, names, &points);
@@ -161,14 +160,15 @@ static void check_offered_names(const char *log, struct str note)
 
 static bool check_expectation(struct str title, const char *log, struct str line)
 {
-    struct str metric = { 0 };
-    struct str read = { 0 };
+    struct str metric = {};
+    struct str read = {};
     assert_true(str_split_next(&line, ';', &metric)
                 && str_split_next(&line, ';', &read));
     unsigned use = str_eq_c(read, " min")   ? USE_LEAST
                    : str_eq_c(read, " max") ? USE_MOST
                                             : 0;
     use |= str_eq_c(read, " pruned") ? USE_PRUNED : 0u;
+    use |= str_eq_c(read, " folds") ? USE_FOLD_MEAN : 0u;
     AUTO_FREE char *name = mem_printf("%.*s", STR_ARG(metric));
     AUTO_STRBUF struct strbuf got = STRBUF_INIT(BYTES_MAX);
     AUTO_FREE char *note = read_series(log, name, use, &got);
@@ -193,13 +193,12 @@ static void add_unescaped(struct str line, struct strbuf *log)
     strbuf_addc(log, '\n');
 }
 
-static void series_are_kept_apart(void **state)
+static void series_are_kept_apart(void **)
 {
-    UNUSED(state);
     AUTO_FREE char *text = read_all("codebases.log");
     AUTO_STRBUF struct strbuf log = STRBUF_INIT(BYTES_MAX);
     struct str rest = str_from(text);
-    struct str title = { 0 };
+    struct str title = {};
     struct str line;
     size_t checked = 0;
     size_t right = 0;
@@ -219,9 +218,54 @@ static void series_are_kept_apart(void **state)
     assert_int_equal(right, checked);
 }
 
+static void the_phase_of_a_result_is_known(void **)
+{
+    static const struct {
+        const char *metric, *log;
+        enum data_phase phase;
+    } cases[] = {
+        { "loss", "Train loss: 1", DATA_PHASE_TRAIN },
+        { "loss", "epoch 1 loss: 1", DATA_PHASE_TRAIN },
+        { "loss", "epoch 1 Loss: 1", DATA_PHASE_TRAIN },
+        { "loss", "Train loss: 1\nVal loss: 2", DATA_PHASE_VALIDATION },
+        { "loss", "epoch 1 loss: 1\n[test] loss: 2", DATA_PHASE_TEST },
+        { "loss", "loss: 1", DATA_PHASE_NONE },
+        { "loss", "epoch 1 loss: 1\nepoch 1 Val loss: 2", DATA_PHASE_NONE },
+        { "val_loss", "epoch 1 val_loss: 1", DATA_PHASE_NONE },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct metric_names *names = metric_names_create();
+        struct metric_points points = {};
+        metric_names_want(names, cases[i].metric);
+        read_text(cases[i].log, 1, names, &points);
+        if (metric_names_phase(names, cases[i].metric) != cases[i].phase) {
+            fail_msg("'%s' has another phase", cases[i].log);
+        }
+        vec_fini(&points.items);
+        metric_names_destroy(names);
+    }
+}
+
+static void an_early_training_value_may_be_the_best(void **)
+{
+    for (unsigned use = USE_LEAST; use <= USE_MOST; use++) {
+        struct metric_names *names = metric_names_create();
+        struct metric_points points = {};
+        metric_names_use(names, "loss", use);
+        read_text("Train loss: 1\nTrain loss: 1\nVal loss: 3\nVal loss: 2", 100000,
+                  names, &points);
+        assert_int_equal(metric_names_phase(names, "loss"),
+                         use == USE_LEAST ? DATA_PHASE_TRAIN : DATA_PHASE_VALIDATION);
+        vec_fini(&points.items);
+        metric_names_destroy(names);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = { TEST(objectives_are_found),
-                                        TEST(series_are_kept_apart) };
+                                        TEST(series_are_kept_apart),
+                                        TEST(the_phase_of_a_result_is_known),
+                                        TEST(an_early_training_value_may_be_the_best) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

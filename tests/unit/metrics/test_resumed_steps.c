@@ -13,14 +13,12 @@
 static char *crashed_attempt(const char *saved, const char *text, struct strbuf *out)
 {
     struct metric_rules *rules = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(metric_rules_create(NULL, 0, &rules, &err), &err);
     struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
+    struct metric_points points = {};
     struct str rest = str_from(text);
     struct str line;
-    names->follows_steps = true;
-    names->anchors_steps = true;
     metric_names_want(names, "val_loss");
     if (saved != NULL) {
         metric_names_resume(names, str_from(saved));
@@ -46,9 +44,8 @@ static char *crashed_attempt(const char *saved, const char *text, struct strbuf 
 
 #define EPOCH(n) "Epoch: [" #n "] [9/9] lr: 0.1\n * val_loss: 0." #n "\n"
 
-static void test_steps_across_a_crash(void **state)
+static void test_steps_across_a_crash(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *first, *resumed, *steps;
     } cases[] = {
@@ -78,9 +75,8 @@ static void test_steps_across_a_crash(void **state)
 #define TRAINER(n) "{'eval_runtime': 1, 'val_loss': 0." #n ", 'epoch': " #n ".0}\n"
 #define TABLE      "***** eval metrics *****\n  epoch    =   3.0\n  val_loss =  0.9\n"
 
-static void test_a_closing_value_continues_the_curve(void **state)
+static void test_a_closing_value_continues_the_curve(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *first, *resumed, *steps;
         bool loses_state;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_wandb_file.c – W&B's records: the choice of steps, and random files that are cut
  * and damaged anywhere. */
+#include "base/minmax.h"
 #include "metrics/formats/formats.h"
 #include "tests/lib/test.h"
 #include "tests/lib/wandb_records.h"
@@ -119,9 +120,8 @@ static void check_calls(const char *calls, const char *expected)
     rig_fini(&rig);
 }
 
-static void steps_come_from_the_row(void **state)
+static void steps_come_from_the_row(void **)
 {
-    UNUSED(state);
     check_calls("a=1|b=0|b=0|a=2", "0=1 1=2 ");
     check_calls("a=1;epoch=3|a=2;epoch=3|a=3;epoch=4|a=4", "3=1 3=2 4=3 5=4 ");
     check_calls("a=1;epoch=1;step=50|a=2;epoch=1;step=100|a=3;epoch=2;step=50",
@@ -131,31 +131,27 @@ static void steps_come_from_the_row(void **state)
     check_calls("a=1;epoch=0|a=2|a=3;epoch=1|a=4|a=5;epoch=2", "0=1 1=2 2=3 3=4 4=5 ");
 }
 
-static void only_numbers_count(void **state)
+static void only_numbers_count(void **)
 {
-    UNUSED(state);
     check_calls("a=true|a=[1]|a=\"x\"|a={\"b\": 1}|a=|a=\"0.5\"|a=-Infinity",
                 "0=0.5 1=-inf ");
 }
 
-static void null_is_nan_only_at_the_end_of_a_curve_without_gaps(void **state)
+static void null_is_nan_only_at_the_end_of_a_curve_without_gaps(void **)
 {
-    UNUSED(state);
     check_calls("a=1|a=2|a=null|a=null", "0=1 1=2 2=nan ");
     check_calls("a=1|a=null|a=2|a=null", "0=1 1=2 ");
     check_calls("a=null|a=1|a=null", "0=1 ");
 }
 
-static void the_summary_replaces_the_result(void **state)
+static void the_summary_replaces_the_result(void **)
 {
-    UNUSED(state);
     check_calls("a=1|a=3|Sa=3|Sa=1", "0=1 1=3 1=1 ");
     check_calls("Sa=3|Sa=3|Sa=1", "0=3 1=3 2=1 ");
 }
 
-static void config_entries_have_dotted_names(void **state)
+static void config_entries_have_dotted_names(void **)
 {
-    UNUSED(state);
     check_calls("C_wandb={\"a\": 1};a=\"adam\";b={\"c\": [1, 2], \"d\": true}",
                 "a:adam b.c:[1,2] b.d:true ");
 }
@@ -213,7 +209,7 @@ static bool feed_and_compare(struct rng *rng,
         struct str piece = str_sub(bytes, at, (size_t)rng_below(rng, max));
         intact = wandb_file_feed(rig.file, piece, &rig.sink);
         at += piece.len;
-        while (complete < ROWS && rows[complete].end <= (at < damage ? at : damage)) {
+        while (complete < ROWS && rows[complete].end <= (MIN_OF(at, damage))) {
             complete++;
         }
         assert_int_equal(rig.points.items.len, complete);
@@ -227,9 +223,8 @@ static bool feed_and_compare(struct rng *rng,
     return intact;
 }
 
-static void random_files_are_read_exactly_up_to_any_damage(void **state)
+static void random_files_are_read_exactly_up_to_any_damage(void **)
 {
-    UNUSED(state);
     size_t detected = 0;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         struct rng rng = rng_stream(seed, 0, STR_LIT("wandb"), RNG_TEST);
@@ -246,9 +241,8 @@ static void random_files_are_read_exactly_up_to_any_damage(void **state)
     assert_int_equal(detected, SEEDS);
 }
 
-static void padding_of_every_length_is_skipped(void **state)
+static void padding_of_every_length_is_skipped(void **)
 {
-    UNUSED(state);
     for (int len = 32710; len < 32740; len++) {
         AUTO_STRBUF struct strbuf file = STRBUF_INIT(BYTES_MAX);
         AUTO_FREE char *pairs = mem_printf("_s=\"%*s\"", len, "");
@@ -262,9 +256,8 @@ static void padding_of_every_length_is_skipped(void **state)
     }
 }
 
-static void other_files_are_rejected(void **state)
+static void other_files_are_rejected(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, WANDB_FILE_RUN);
     assert_false(wandb_file_feed(rig.file, STR_LIT("loss=0.5\n"), &rig.sink));

@@ -27,17 +27,16 @@ static struct blob_hash hash_of(const char *text)
 static void
 assert_holds(const char *dir, const struct blob_hash *hash, const char *text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(1000);
     AUTO_FREE char *path = blob_path(dir, hash);
     assert_ok(fsx_read_file(path, &buf, &err), &err);
     assert_string_equal(strbuf_cstr(&buf), text);
 }
 
-static void test_hash(void **state)
+static void test_hash(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     assert_string_equal(hash_of("abc").hex, ABC);
@@ -51,9 +50,8 @@ static void test_hash(void **state)
 }
 
 /* The size of the first chunk selects the implementation. */
-static void test_large_sums_and_their_copies(void **state)
+static void test_large_sums_and_their_copies(void **)
 {
-    UNUSED(state);
     static const size_t first_chunks[] = { 1, 131071, 131072, 999999, 1000000 };
     static char bytes[1000000];
     memset(bytes, 'a', sizeof bytes);
@@ -73,9 +71,8 @@ static void test_large_sums_and_their_copies(void **state)
     }
 }
 
-static void test_parse(void **state)
+static void test_parse(void **)
 {
-    UNUSED(state);
     struct blob_hash hash = { "" };
     assert_true(blob_hash_parse(str_from(ABC), &hash));
     assert_string_equal(hash.hex, ABC);
@@ -89,10 +86,9 @@ static void test_parse(void **state)
     assert_false(blob_hash_parse(str_from(other), &hash));
 }
 
-static void test_keep(void **state)
+static void test_keep(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     const char *blobs = tmpdir_path(&dir, "blobs");
@@ -111,10 +107,9 @@ static void test_keep(void **state)
     assert_false(fsx_exists(file));
 }
 
-static void test_part_resumed(void **state)
+static void test_part_resumed(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct blob_hash hash = hash_of("hello world");
@@ -142,10 +137,9 @@ static void test_part_resumed(void **state)
     assert_code(blob_part_open(dir.path, &hash, 11, &part, &err), ERR_EXISTS);
 }
 
-static void test_part_wrong_bytes(void **state)
+static void test_part_wrong_bytes(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct blob_hash hash = hash_of("abc");
@@ -163,10 +157,9 @@ static void test_part_wrong_bytes(void **state)
 }
 
 /* A part longer than the blob says nothing about it. */
-static void test_part_too_long(void **state)
+static void test_part_too_long(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct blob_hash hash = hash_of("abc");
@@ -184,10 +177,9 @@ static void test_part_too_long(void **state)
     assert_holds(dir.path, &hash, "abc");
 }
 
-static void test_part_empty(void **state)
+static void test_part_empty(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct blob_hash hash = hash_of("");

@@ -46,13 +46,12 @@ static struct blob_hash hash_of(const char *entries)
     return version.hash;
 }
 
-static void test_known_hashes(void **state)
+static void test_known_hashes(void **)
 {
     static const char listing[] = "directory\0a\0" SHA_OF_ABC "\0b\0";
     AUTO_FIXTURE struct fixture f = { .data = NULL };
     struct data_version version;
     struct blob_hash expected;
-    UNUSED(state);
     fixture_init(&f, "b/\n");
     tmpdir_write(&f.dir, "data/a", "abc");
     assert_ok(data_hash(tmpdir_path(&f.dir, "data/a"), NULL, &version, &f.err), &f.err);
@@ -64,14 +63,13 @@ static void test_known_hashes(void **state)
     assert_int_equal(version.files, 1);
 }
 
-static void test_what_counts(void **state)
+static void test_what_counts(void **)
 {
     static const char *const trees[] = {
         "",        "a = 1\n", "a = 2\n",     "b = 1\n",
         "a * 1\n", "a/\n",    "a = 1\nb/\n", "a = 1\n.git/x = 1\n"
     };
     struct blob_hash hashes[ARRAY_LEN(trees)];
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(trees); i++) {
         hashes[i] = hash_of(trees[i]);
         for (size_t k = 0; k < i; k++) {
@@ -95,9 +93,8 @@ static void expect_refusal(const char *entries, enum err_code code, const char *
     assert_non_null(strstr(f.err.msg, words));
 }
 
-static void test_refusals(void **state)
+static void test_refusals(void **)
 {
-    UNUSED(state);
     expect_refusal("a -> gone\n", ERR_INVALID, "data/a' is a broken symbolic link");
     expect_refusal("d/\nd/up -> ..\n", ERR_INVALID, "loop");
     expect_refusal("", ERR_UNSUPPORTED, "data/p' is a pipe");
@@ -130,18 +127,16 @@ static void expect_round_trip(const char *entries, const char *odd_name)
     assert_ok(fsx_remove_tree(copy, &f.err), &f.err);
 }
 
-static void test_packages_keep_the_hash(void **state)
+static void test_packages_keep_the_hash(void **)
 {
-    UNUSED(state);
     expect_round_trip("", NULL);
     expect_round_trip("d/a = 1\nd.x = 2\nempty/\nrun * 3\nl -> d\n.git/x = 4\n",
                       "data/new\nline \xff\\");
 }
 
-static void test_a_change_after_listing_is_an_error(void **state)
+static void test_a_change_after_listing_is_an_error(void **)
 {
     AUTO_FIXTURE struct fixture f = { .data = NULL };
-    UNUSED(state);
     fixture_init(&f, "a = 1\n");
     AUTO_HASH_CACHE struct hash_cache cache = hash_cache_open(NULL, f.data, "");
     AUTO_DATA_LIST struct data_list list = { .root = f.data };
@@ -172,11 +167,10 @@ static bool is_recalled(struct fixture *f, const char *path)
     return strcmp(version.hash.hex, SHA_OF_ABC) == 0;
 }
 
-static void test_remembered_hashes(void **state)
+static void test_remembered_hashes(void **)
 {
     AUTO_FIXTURE struct fixture f = { .data = NULL };
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(4096);
-    UNUSED(state);
     fixture_init(&f, "a = 1\n");
     AUTO_FREE char *path = fsx_path_join(f.data, "a");
     AUTO_FREE char *table = remember_false_hash(&f, path, SECOND_NS);

@@ -14,9 +14,8 @@
         .parent = (place), .is_directory = true, __VA_ARGS__                           \
     }
 
-static void test_placements(void **state)
+static void test_placements(void **)
 {
-    UNUSED(state);
     static const struct copy_purpose purposes[] = {
         { .is_frozen = false },
         { .is_frozen = true },
@@ -66,9 +65,8 @@ static void test_placements(void **state)
     }
 }
 
-static void test_roles(void **state)
+static void test_roles(void **)
 {
-    UNUSED(state);
     assert_int_equal(file_role_of("models/resnet.py", false), ROLE_CODE);
     assert_int_equal(file_role_of("build/train", true), ROLE_CODE);
     assert_int_equal(file_role_of("a.out", true), ROLE_CODE);
@@ -79,7 +77,7 @@ static void test_roles(void **state)
     assert_int_equal(file_role_of("README", false), ROLE_OTHER);
 }
 
-static void test_names(void **state)
+static void test_names(void **)
 {
     static const struct {
         const char *path, *project;
@@ -100,7 +98,6 @@ static void test_names(void **state)
         { "/tmp/torchinductor_a/b/c.so", "/", NAME_CACHE },
         { "/tmp/ray/session_2026-01-02_03-04-05_6_7/x", "/p", NAME_SHARED },
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         if (path_kind_of(path_after_project(paths[i].path, paths[i].project))
             != paths[i].kind) {

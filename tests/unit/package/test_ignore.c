@@ -73,7 +73,7 @@ static const struct probe probes[] = {
 
 static bool ask(const struct probe *probe)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct ignore *ignore = NULL;
     AUTO_FREE char *path = mem_strdup(probe->path);
     size_t len = strlen(path);
@@ -85,9 +85,8 @@ static bool ask(const struct probe *probe)
     return out;
 }
 
-static void test_probes(void **state)
+static void test_probes(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(probes); i++) {
         if (ask(&probes[i]) != probes[i].out) {
             fail_msg("'%s' and '%s': expected %s", probes[i].lines, probes[i].path,
@@ -96,13 +95,12 @@ static void test_probes(void **state)
     }
 }
 
-static void test_bad(void **state)
+static void test_bad(void **)
 {
-    UNUSED(state);
     static const char *const bad[] = { "a\n[b", "a\nx\\", "a\n[[:alpha:]]",
                                        "a\n[a/b]" };
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
-        struct err err = { 0 };
+        struct err err = {};
         struct ignore *ignore = NULL;
         assert_code(ignore_parse(str_from(bad[i]), &ignore, &err), ERR_INVALID);
         assert_memory_equal(err.msg, "line 2: ", 8);
@@ -110,9 +108,8 @@ static void test_bad(void **state)
 }
 
 /* A pattern made to go back and forth takes no noticeable time. */
-static void test_slow(void **state)
+static void test_slow(void **)
 {
-    UNUSED(state);
     char pattern[2001];
     char path[2001];
     for (size_t i = 0; i < 2000; i += 4) {

@@ -24,7 +24,7 @@ struct lab {
 static void lab_init(struct lab *lab, const char *entries)
 {
     struct package_info info;
-    *lab = (struct lab){ .err = { 0 } };
+    *lab = (struct lab){ .err = {} };
     tmpdir_init(&lab->dir);
     lab->project = tmpdir_path(&lab->dir, "project");
     assert_int_equal(mkdir(lab->project, 0755), 0);
@@ -63,9 +63,8 @@ static char *changes(struct lab *lab)
 
 #define PROJECT "a-b = 1\na/deep = 2\na/link -> deep\nrun * 3\nz/\n"
 
-static void test_same(void **state)
+static void test_same(void **)
 {
-    UNUSED(state);
     CLEANUP(lab_fini) struct lab lab;
     lab_init(&lab, PROJECT);
     AUTO_FREE char *found = changes(&lab);
@@ -75,9 +74,8 @@ static void test_same(void **state)
     assert_int_equal(lab.was.entries.ptr[1].size, 1);
 }
 
-static void test_changes(void **state)
+static void test_changes(void **)
 {
-    UNUSED(state);
     CLEANUP(lab_fini) struct lab lab;
     lab_init(&lab, PROJECT);
     AUTO_FREE char *deep = fsx_path_join(lab.project, "a/deep");
@@ -91,9 +89,8 @@ static void test_changes(void **state)
     assert_string_equal(found, "~a/deep ~a/link +a/new ~run -z ");
 }
 
-static void test_contents(void **state)
+static void test_contents(void **)
 {
-    UNUSED(state);
     CLEANUP(lab_fini) struct lab lab;
     lab_init(&lab, "a = one\nb = two\n");
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(3);

@@ -36,7 +36,7 @@ struct lab {
 
 static void lab_init(struct lab *lab, const char *entries)
 {
-    *lab = (struct lab){ .err = { 0 } };
+    *lab = (struct lab){ .err = {} };
     tmpdir_init(&lab->dir);
     lab->project = tmpdir_path(&lab->dir, "project");
     lab->blobs = tmpdir_path(&lab->dir, "blobs");
@@ -73,9 +73,8 @@ static void assert_says(const struct lab *lab, const char *text)
     }
 }
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     lab_init(&lab, PROJECT);
     assert_ok(pack(&lab), &lab.err);
@@ -88,9 +87,8 @@ static void test_round_trip(void **state)
 
 /* The hash is the project's name everywhere and for ever; it may only change together
  * with what is in the package. */
-static void test_golden(void **state)
+static void test_golden(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     lab_init(&lab, PROJECT);
     assert_ok(pack(&lab), &lab.err);
@@ -100,9 +98,8 @@ static void test_golden(void **state)
 }
 
 /* Order of creation, times, and modes other than the executable bit do not count. */
-static void test_same_bytes(void **state)
+static void test_same_bytes(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     lab_init(&lab, PROJECT);
     assert_ok(pack(&lab), &lab.err);
@@ -129,9 +126,8 @@ static void test_same_bytes(void **state)
 }
 
 /* Names longer than a tar's field, and of any bytes. */
-static void test_names(void **state)
+static void test_names(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     char name[800] = "";
     for (size_t i = 0; i < 3; i++) {
@@ -152,9 +148,8 @@ static void test_names(void **state)
     assert_string_equal(text, before);
 }
 
-static void test_left_out(void **state)
+static void test_left_out(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     lab_init(&lab, ".git/HEAD = x\n"
                    ".winnow/store.db = x\n"
@@ -176,18 +171,16 @@ static void test_left_out(void **state)
                               "lib/b.py = x\n");
 }
 
-static void test_bad_ignore(void **state)
+static void test_bad_ignore(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     lab_init(&lab, ".winnowignore = [a\n");
     assert_code(pack(&lab), ERR_INVALID);
     assert_says(&lab, ".winnowignore: line 1");
 }
 
-static void test_links_out(void **state)
+static void test_links_out(void **)
 {
-    UNUSED(state);
     static const char *const bad[] = {
         "out -> /etc/passwd\n",
         "out -> ../else\n",
@@ -208,9 +201,8 @@ static void test_links_out(void **state)
     assert_ok(pack(&lab), &lab.err);
 }
 
-static void test_pipe(void **state)
+static void test_pipe(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     lab_init(&lab, "a = x\n");
     AUTO_FREE char *path = fsx_path_join(lab.project, "pipe\n");
@@ -221,7 +213,7 @@ static void test_pipe(void **state)
 
 static int pack_unreadable(const char *folder)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct package_info info;
     AUTO_FREE char *project = fsx_path_join(folder, "project");
     AUTO_FREE char *blobs = fsx_path_join(folder, "blobs");
@@ -229,9 +221,8 @@ static int pack_unreadable(const char *folder)
     return code == ERR_DENIED && strstr(err.msg, "'secret'") != NULL ? 0 : 1;
 }
 
-static void test_unreadable(void **state)
+static void test_unreadable(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     lab_init(&lab, "secret = x\n");
     AUTO_FREE char *path = fsx_path_join(lab.project, "secret");
@@ -239,9 +230,8 @@ static void test_unreadable(void **state)
     assert_int_equal(as_nobody(lab.dir.path, pack_unreadable), 0);
 }
 
-static void test_too_big(void **state)
+static void test_too_big(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     lab_init(&lab,
              "a.py = x\nassets/data/big = 0123456789\nassets/data/other = 01234567\n");
@@ -296,9 +286,8 @@ static enum err_code pack_while_writing(struct lab *lab, int64_t ms)
     return code;
 }
 
-static void test_changing(void **state)
+static void test_changing(void **)
 {
-    UNUSED(state);
     AUTO_LAB struct lab lab;
     lab_init(&lab, "train.log = \n");
     assert_code(pack_while_writing(&lab, 60000), ERR_AGAIN);

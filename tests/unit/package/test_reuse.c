@@ -84,9 +84,8 @@ static uint64_t download(const struct lab *lab, uint64_t most, enum err_code exp
     return received;
 }
 
-static void only_changes_are_downloaded(void **state)
+static void only_changes_are_downloaded(void **)
 {
-    UNUSED(state);
     struct lab lab;
     lab_init(&lab);
     tree_make(lab.project, "added.py = 1\n");
@@ -98,9 +97,8 @@ static void only_changes_are_downloaded(void **state)
     tmpdir_fini(&lab.dir);
 }
 
-static void a_package_without_an_index_is_downloaded(void **state)
+static void a_package_without_an_index_is_downloaded(void **)
 {
-    UNUSED(state);
     struct lab lab;
     lab_init(&lab);
     pack(&lab, false);

@@ -11,16 +11,15 @@
 static struct blob_hash seal_of(struct tmpdir *dir)
 {
     struct blob_hash seal;
-    struct err err = { 0 };
+    struct err err = {};
     uint64_t bytes = 0;
     assert_ok(package_seal(tmpdir_path(dir, "tree"), &seal, &bytes, &err), &err);
     assert_true(bytes > 0);
     return seal;
 }
 
-static void test_every_change_breaks_it(void **state)
+static void test_every_change_breaks_it(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     assert_int_equal(mkdir(tmpdir_path(&dir, "tree"), 0755), 0);
@@ -44,9 +43,8 @@ static void test_every_change_breaks_it(void **state)
 }
 
 /* An interpreter that may write there leaves its notes. */
-static void test_what_is_never_packed_does_not_count(void **state)
+static void test_what_is_never_packed_does_not_count(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     assert_int_equal(mkdir(tmpdir_path(&dir, "tree"), 0755), 0);

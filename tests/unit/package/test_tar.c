@@ -20,9 +20,8 @@ static void add_member(int fd, const char *name, uint64_t size)
     assert_true(lseek(fd, (off_t)(size + tar_padding(size)), SEEK_CUR) > 0);
 }
 
-static void test_large_member(void **state)
+static void test_large_member(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FD int fd = open(tmpdir_path(&dir, "a.tar"), O_RDWR | O_CREAT, 0600);

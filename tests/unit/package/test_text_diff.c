@@ -8,15 +8,14 @@
 static void
 check(const char *dir, const char *was, const char *is, const char *expected)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1 << 16);
     assert_ok(text_diff(dir, str_from(was), str_from(is), &out, &err), &err);
     assert_string_equal(strbuf_cstr(&out), expected);
 }
 
-static void test_hunks(void **state)
+static void test_hunks(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     check(dir.path, "", "", "");
@@ -27,12 +26,11 @@ static void test_hunks(void **state)
     check(dir.path, "a", "a\n", "@@ -1 +1 @@\n-a\n\\ No newline at end of file\n+a\n");
 }
 
-static void test_too_big(void **state)
+static void test_too_big(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(16);
     assert_int_equal(text_diff(dir.path, STR_LIT("a long line that goes"),
                                STR_LIT("another one that comes"), &out, &err),

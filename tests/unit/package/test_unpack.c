@@ -43,7 +43,7 @@ static void try_archive(struct str line)
                "three words");
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *file = mem_printf("%s/%.*s", ARCHIVES, STR_ARG(name));
     tmpdir_write(&dir, "marker", "untouched");
     const char *out = tmpdir_path(&dir, "out");
@@ -65,10 +65,9 @@ static void try_archive(struct str line)
     assert_string_equal(left, "marker = untouched\n");
 }
 
-static void test_corpus(void **state)
+static void test_corpus(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(100000);
     assert_ok(fsx_read_file(ARCHIVES "/expected", &text, &err), &err);
     struct str rest = strbuf_str(&text);
@@ -81,12 +80,11 @@ static void test_corpus(void **state)
     assert_true(tried > 40);
 }
 
-static void test_exists(void **state)
+static void test_exists(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     const char *out = tmpdir_path(&dir, "out");
     assert_int_equal(mkdir(out, 0700), 0);
     assert_code(package_unpack(ARCHIVES "/plain.tar", out, NULL, &err), ERR_EXISTS);
@@ -100,7 +98,7 @@ static void test_exists(void **state)
 /* Trials share the folder: none may change it, and the cache can still remove it. */
 static int read_only(const char *folder)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *out = fsx_path_join(folder, "out");
     AUTO_FREE char *run = fsx_path_join(out, "run");
     AUTO_FREE char *fresh = fsx_path_join(out, "a/new");
@@ -121,9 +119,8 @@ static int read_only(const char *folder)
                : 4;
 }
 
-static void test_read_only(void **state)
+static void test_read_only(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     /* That user may be unable to reach the checkout by its full path. */

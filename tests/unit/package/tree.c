@@ -20,7 +20,7 @@
 
 static void make_parent(const char *path)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *folder = mem_strdup(path);
     *strrchr(folder, '/') = '\0';
     assert_ok(fsx_mkdirs(folder, 0755, &err), &err);
@@ -28,7 +28,7 @@ static void make_parent(const char *path)
 
 static void make_file(const char *path, struct str text, mode_t mode)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_write_atomic(path, text.ptr, text.len, mode, &err), &err);
 }
 
@@ -81,7 +81,7 @@ static void add_name(const char *path, struct strbuf *out)
 
 static void read_entry(const char *folder, const char *path, struct strbuf *out)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct stat st;
     AUTO_FREE char *full = fsx_path_join(folder, path);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TREE_BYTES_MAX);
@@ -131,12 +131,8 @@ enum {
     NOBODY = 65534
 };
 
-static int
-give_away(const char *path, const struct stat *st, int kind, struct FTW *where)
+static int give_away(const char *path, const struct stat *, int, struct FTW *)
 {
-    UNUSED(st);
-    UNUSED(kind);
-    UNUSED(where);
     return lchown(path, NOBODY, NOBODY);
 }
 

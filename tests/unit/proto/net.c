@@ -11,9 +11,8 @@
 
 #define WATCHDOG_MS 60000
 
-static void on_watchdog(uv_timer_t *timer)
+static void on_watchdog(uv_timer_t *)
 {
-    UNUSED(timer);
     fail_msg("what the test waits for did not happen");
 }
 
@@ -21,7 +20,7 @@ void net_init(struct net *net, enum net_kind kind)
 {
     memset(net, 0, sizeof *net);
     net->kind = kind;
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(uv_loop_init(&net->loop), 0);
     assert_int_equal(uv_timer_init(&net->loop, &net->watchdog), 0);
     assert_int_equal(uv_timer_start(&net->watchdog, on_watchdog, WATCHDOG_MS, 0), 0);
@@ -145,7 +144,7 @@ static void listen_zmq(struct net *net, struct side *side, size_t backlog_bytes_
     config.server_keys = net->kind == NET_CURVE ? &net->server_keys : NULL;
     config.keys_dir = net->kind == NET_CURVE ? net->dir.path : NULL;
     config.backlog_bytes_max = backlog_bytes_max;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(transport_zmq_listen(&config, &side->t, &err), &err);
     const char *endpoint = transport_endpoint(side->t);
     if (endpoint != net->endpoint) {
@@ -164,7 +163,7 @@ static struct transport_unix_config near_config(struct net *net, struct side *si
 
 static void listen_near(struct net *net, struct side *side, size_t backlog_bytes_max)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct transport_unix_config config = near_config(net, side);
     config.backlog_bytes_max = backlog_bytes_max;
     assert_ok(transport_unix_listen(&config, &side->t, &err), &err);
@@ -185,7 +184,7 @@ void net_listen(struct net *net, struct side *side, size_t backlog_bytes_max)
 
 void net_connect(struct net *net, struct side *side, const struct side *server)
 {
-    struct err err = { 0 };
+    struct err err = {};
     side_init(net, side);
     if (net->kind == NET_LOOP) {
         side->t = transport_loop_connect(server->t, &CALLBACKS, side);

@@ -151,7 +151,7 @@ static void filler_init(struct filler *f, uint64_t seed)
 
 static uint8_t *pack_ok(const Winnow__Envelope *env, size_t *len)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint8_t *data = NULL;
     assert_ok(codec_pack(env, &data, len, &err), &err);
     return data;
@@ -159,9 +159,8 @@ static uint8_t *pack_ok(const Winnow__Envelope *env, size_t *len)
 
 /* ---- tests ---- */
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
-    UNUSED(state);
     struct codec_decoder *decoder = codec_decoder_create(FROM_ALL);
     for (unsigned i = 0; i < (unsigned)MSG_TYPE_NR * 40; i++) {
         enum msg_type type = (enum msg_type)(i % MSG_TYPE_NR);
@@ -170,7 +169,7 @@ static void test_round_trip(void **state)
         size_t len = 0;
         AUTO_FREE uint8_t *data = pack_ok(random_envelope(&f, type), &len);
         struct codec_message message;
-        struct err err = { 0 };
+        struct err err = {};
         assert_ok(codec_decode(decoder, data, len, &message, &err), &err);
         assert_int_equal(message.type, type);
         size_t again_len = 0;
@@ -182,9 +181,8 @@ static void test_round_trip(void **state)
     codec_decoder_destroy(decoder);
 }
 
-static void test_init_helpers(void **state)
+static void test_init_helpers(void **)
 {
-    UNUSED(state);
     Winnow__Envelope env;
     Winnow__HelloWanted body;
     codec_init_hello_wanted(&env, &body);
@@ -193,7 +191,7 @@ static void test_init_helpers(void **state)
     assert_int_equal(len, codec_packed_size(&env));
     struct codec_decoder *decoder = codec_decoder_create(MSG_FROM_COORDINATOR);
     struct codec_message message;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(codec_decode(decoder, data, len, &message, &err), &err);
     assert_int_equal(message.type, MSG_HELLO_WANTED);
     assert_non_null(message.env->hello_wanted);
@@ -212,9 +210,8 @@ static enum err_code decode_copy(struct codec_decoder *decoder,
     return codec_decode(decoder, copy, len, message, NULL);
 }
 
-static void test_truncations(void **state)
+static void test_truncations(void **)
 {
-    UNUSED(state);
     struct codec_decoder *decoder = codec_decoder_create(FROM_ALL);
     for (unsigned type = 0; type < MSG_TYPE_NR; type++) {
         struct filler f;
@@ -231,9 +228,8 @@ static void test_truncations(void **state)
     codec_decoder_destroy(decoder);
 }
 
-static void test_corruptions(void **state)
+static void test_corruptions(void **)
 {
-    UNUSED(state);
     static const uint8_t FLIPS[] = { 0x01, 0x08, 0x7f, 0x80, 0xff };
     struct codec_decoder *decoder = codec_decoder_create(FROM_ALL);
     size_t refused = 0;
@@ -271,77 +267,73 @@ static enum err_code decode_raw(const char *bytes, size_t len, struct err *err)
     return code;
 }
 #define DECODE(literal, err) decode_raw("" literal, sizeof(literal) - 1, err)
-/* version 1.0, then a heartbeat (field 5) */
-#define V10       "\x08\x80\x80\x04"
+/* version 1.1, then a heartbeat (field 5) */
+#define V11       "\x08\x81\x80\x04"
 #define HEARTBEAT "\x2a\x02\x08\x07"
 
-static void test_versions(void **state)
+static void test_versions(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
-    assert_ok(DECODE(V10 HEARTBEAT, &err), &err);
-    assert_ok(DECODE("\x08\x82\x80\x04" HEARTBEAT, &err), &err);          /* 1.2 */
-    assert_code(DECODE("\x08\x83\x80\x04" HEARTBEAT, &err), ERR_VERSION); /* 1.3 */
+    struct err err = {};
+    assert_ok(DECODE(V11 HEARTBEAT, &err), &err);
+    assert_ok(DECODE("\x08\x83\x80\x04" HEARTBEAT, &err), &err);          /* 1.3 */
+    assert_code(DECODE("\x08\x84\x80\x04" HEARTBEAT, &err), ERR_VERSION); /* 1.4 */
     assert_string_equal(
-        err.msg, "the peer speaks protocol version 1.3, but this winnow speaks 1.1");
+        err.msg, "the peer speaks protocol version 1.4, but this winnow speaks 1.2");
     assert_code(DECODE("\x08\x80\x80\x08" HEARTBEAT, &err), ERR_VERSION); /* 2.0 */
     assert_string_equal(
-        err.msg, "the peer speaks protocol version 2.0, but this winnow speaks 1.1");
+        err.msg, "the peer speaks protocol version 2.0, but this winnow speaks 1.2");
     assert_code(DECODE("\x08\x00" HEARTBEAT, &err), ERR_VERSION);
     /* The version is looked at before everything that another one may have changed. */
     assert_code(DECODE("\x08\x80\x80\x08\xa2\x06\x01\xff", &err), ERR_VERSION);
 }
 
-static void test_envelope_rules(void **state)
+static void test_envelope_rules(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(DECODE("", &err), ERR_CORRUPT);
     assert_code(DECODE(HEARTBEAT, &err), ERR_CORRUPT);
     assert_string_equal(err.msg, "malformed message: no version");
-    assert_code(DECODE(V10, &err), ERR_CORRUPT);
+    assert_code(DECODE(V11, &err), ERR_CORRUPT);
     assert_string_equal(err.msg, "malformed message: no body");
-    assert_code(DECODE(V10 V10 HEARTBEAT, &err), ERR_CORRUPT);
-    assert_code(DECODE(V10 HEARTBEAT HEARTBEAT, &err), ERR_CORRUPT);
+    assert_code(DECODE(V11 V11 HEARTBEAT, &err), ERR_CORRUPT);
+    assert_code(DECODE(V11 HEARTBEAT HEARTBEAT, &err), ERR_CORRUPT);
     assert_string_equal(err.msg, "malformed message: more than one body");
     /* A large body must not hide behind a small one, whatever the order. */
-    assert_code(DECODE(V10 HEARTBEAT "\x12\x00", &err), ERR_CORRUPT);
+    assert_code(DECODE(V11 HEARTBEAT "\x12\x00", &err), ERR_CORRUPT);
     /* Field 100: a message of a later minor version. */
-    assert_code(DECODE(V10 "\xa2\x06\x00", &err), ERR_UNSUPPORTED);
+    assert_code(DECODE(V11 "\xa2\x06\x00", &err), ERR_UNSUPPORTED);
     assert_string_equal(err.msg, "message type 100 is not known");
     /* A body that is a number; a group. */
-    assert_code(DECODE(V10 "\x28\x07", &err), ERR_CORRUPT);
-    assert_code(DECODE(V10 "\x2b\x2c", &err), ERR_CORRUPT);
+    assert_code(DECODE(V11 "\x28\x07", &err), ERR_CORRUPT);
+    assert_code(DECODE(V11 "\x2b\x2c", &err), ERR_CORRUPT);
     /* Welcome (field 8) is the coordinator's to say. */
-    assert_code(DECODE(V10 "\x42\x00", &err), ERR_INVALID);
+    assert_code(DECODE(V11 "\x42\x00", &err), ERR_INVALID);
     assert_string_equal(err.msg, "message 'welcome' came from the wrong side");
     /* Unknown fields of a body are passed over. */
-    assert_ok(DECODE(V10 "\x2a\x05\x08\x07\xa0\x06\x01", &err), &err);
+    assert_ok(DECODE(V11 "\x2a\x05\x08\x07\xa0\x06\x01", &err), &err);
     /* Random bytes. */
     assert_code(DECODE("GET / HTTP/1.1\r\n\r\n", &err), ERR_CORRUPT);
 }
 
-static void test_text_rules(void **state)
+static void test_text_rules(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     /* Bye (field 6) with cause. */
-    assert_ok(DECODE(V10 "\x32\x04\x0a\x02ok", &err), &err);
-    assert_code(DECODE(V10 "\x32\x05\x0a\x03o\0k", &err), ERR_CORRUPT);
+    assert_ok(DECODE(V11 "\x32\x04\x0a\x02ok", &err), &err);
+    assert_code(DECODE(V11 "\x32\x05\x0a\x03o\0k", &err), ERR_CORRUPT);
     assert_string_equal(
         err.msg,
         "malformed message: field 'cause' of winnow.Bye is not valid UTF-8 text");
-    assert_code(DECODE(V10 "\x32\x04\x0a\x02\xc3\x28", &err), ERR_CORRUPT);
-    assert_code(DECODE(V10 "\x32\x08\x0a\x02ok\x0a\x02no", &err), ERR_CORRUPT);
+    assert_code(DECODE(V11 "\x32\x04\x0a\x02\xc3\x28", &err), ERR_CORRUPT);
+    assert_code(DECODE(V11 "\x32\x08\x0a\x02ok\x0a\x02no", &err), ERR_CORRUPT);
     assert_string_equal(err.msg,
                         "malformed message: field 'cause' of winnow.Bye occurs twice");
     /* A number where text belongs. */
-    assert_code(DECODE(V10 "\x32\x02\x08\x01", &err), ERR_CORRUPT);
+    assert_code(DECODE(V11 "\x32\x02\x08\x01", &err), ERR_CORRUPT);
 }
 
-static void test_utf8(void **state)
+static void test_utf8(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         bool valid;
@@ -383,9 +375,8 @@ static enum err_code decode_report(Winnow__Report *report, Winnow__Envelope *env
     return code;
 }
 
-static void test_report_columns(void **state)
+static void test_report_columns(void **)
 {
-    UNUSED(state);
     char loss[] = "loss";
     char *names[] = { loss };
     uint32_t name[] = { 0, 0 };
@@ -416,9 +407,8 @@ static void test_report_columns(void **state)
     assert_code(decode_report(&r, &env), ERR_CORRUPT);
 }
 
-static void test_size_limits(void **state)
+static void test_size_limits(void **)
 {
-    UNUSED(state);
     Winnow__Envelope env;
     Winnow__Bye bye;
     codec_init_bye(&env, &bye);
@@ -426,7 +416,7 @@ static void test_size_limits(void **state)
     memset(text, 'x', sizeof text);
     text[sizeof text - 1] = '\0';
     bye.cause = text;
-    struct err err = { 0 };
+    struct err err = {};
     uint8_t *data = NULL;
     size_t len = 0;
     assert_code(codec_pack(&env, &data, &len, &err), ERR_TOOBIG);
@@ -441,7 +431,7 @@ static void test_size_limits(void **state)
 
 static void put_header(uint8_t *frame, uint8_t tag, uint32_t len)
 {
-    memcpy(frame, V10, 4);
+    memcpy(frame, V11, 4);
     frame[4] = tag;
     for (unsigned i = 0; i < 4; i++) {
         frame[5 + i] = (uint8_t)((len >> (7 * i) & 0x7fu) | (i < 3 ? 0x80u : 0));
@@ -449,9 +439,8 @@ static void put_header(uint8_t *frame, uint8_t tag, uint32_t len)
 }
 
 /* A megabyte of empty parts would unpack into 61 MB. */
-static void test_memory_limit(void **state)
+static void test_memory_limit(void **)
 {
-    UNUSED(state);
     enum {
         BYTES = 1000000,
         HEAD = 9
@@ -462,15 +451,14 @@ static void test_memory_limit(void **state)
         frame[i] = 0x42; /* held (field 8), empty */
         frame[i + 1] = 0;
     }
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(decode_raw((const char *)frame, BYTES + HEAD, &err), ERR_TOOBIG);
     assert_string_equal(err.msg, "message of 1000009 bytes needs too much memory");
 }
 
 /* The limit leaves room for the densest honest message. */
-static void test_many_verdicts(void **state)
+static void test_many_verdicts(void **)
 {
-    UNUSED(state);
     enum {
         N = 60000
     };
@@ -496,15 +484,14 @@ static void test_many_verdicts(void **state)
     AUTO_FREE uint8_t *data = pack_ok(&env, &len);
     struct codec_decoder *decoder = codec_decoder_create(MSG_FROM_COORDINATOR);
     struct codec_message message;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(codec_decode(decoder, data, len, &message, &err), &err);
     assert_int_equal(message.env->welcome->n_verdicts, N);
     codec_decoder_destroy(decoder);
 }
 
-static void test_steady_state_allocates_nothing(void **state)
+static void test_steady_state_allocates_nothing(void **)
 {
-    UNUSED(state);
     struct filler f;
     filler_init(&f, 1);
     size_t len = 0;

@@ -9,9 +9,8 @@
 #define FD    20
 #define OTHER 21
 
-static void test_owner_of_an_open_connection(void **state)
+static void test_owner_of_an_open_connection(void **)
 {
-    UNUSED(state);
     struct connections all;
     connections_init(&all);
     connections_opened(&all, FD, ADA);
@@ -26,9 +25,8 @@ static void test_owner_of_an_open_connection(void **state)
 }
 
 /* Eve spoke and left, and what she said is read when Ada has her descriptor. */
-static void test_late_message_of_a_used_descriptor(void **state)
+static void test_late_message_of_a_used_descriptor(void **)
 {
-    UNUSED(state);
     struct connections all;
     connections_init(&all);
     connections_opened(&all, FD, EVE);
@@ -44,9 +42,8 @@ static void test_late_message_of_a_used_descriptor(void **state)
 }
 
 /* However often the descriptor changes hands, whoever holds it is known. */
-static void test_many_after_one_another(void **state)
+static void test_many_after_one_another(void **)
 {
-    UNUSED(state);
     struct connections all;
     connections_init(&all);
     uint64_t before = 0;
@@ -64,9 +61,8 @@ static void test_many_after_one_another(void **state)
     connections_fini(&all);
 }
 
-static void test_nobody(void **state)
+static void test_nobody(void **)
 {
-    UNUSED(state);
     struct connections all;
     connections_init(&all);
     uint64_t early = connections_admit(&all);

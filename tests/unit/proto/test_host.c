@@ -7,9 +7,8 @@
 #include "proto/addresses.h"
 #include "tests/lib/test.h"
 
-static void test_what_is_a_name(void **state)
+static void test_what_is_a_name(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *endpoint, *name;
     } cases[] = {
@@ -32,18 +31,17 @@ static void test_what_is_a_name(void **state)
 
 static void check_listen(const char *endpoint, const char *expected)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *address = NULL;
     assert_ok(host_listen_address(endpoint, &address, &err), &err);
     assert_string_equal(address, expected);
 }
 
-static void test_address_to_listen_on(void **state)
+static void test_address_to_listen_on(void **)
 {
-    UNUSED(state);
     static const char *const same[] = { "tcp://10.0.0.5:*", "tcp://*:5570",
                                         "tcp://lo:1" };
-    struct err err = { 0 };
+    struct err err = {};
     for (size_t i = 0; i < ARRAY_LEN(same); i++) {
         check_listen(same[i], same[i]);
     }

@@ -14,14 +14,13 @@
 
 static const char COORDINATOR[] = "rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7";
 
-static void test_token(void **state)
+static void test_token(void **)
 {
-    UNUSED(state);
     struct join_token made;
     struct join_token read;
     struct keys_agent one;
     struct keys_agent two;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(
         join_token_make(COORDINATOR, "10.0.0.5,[fd00::1],node1:5570", &made, &err),
         &err);
@@ -49,16 +48,15 @@ static void test_token(void **state)
 static void expect_refused(const char *text, size_t len, const char *says)
 {
     struct join_token token;
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(join_token_parse(str_from_n(text, len), &token, &err), ERR_INVALID);
     assert_non_null(strstr(err.msg, says));
 }
 
-static void test_damaged_tokens(void **state)
+static void test_damaged_tokens(void **)
 {
-    UNUSED(state);
     struct join_token token;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(join_token_make(COORDINATOR, "node1:5570", &token, &err), &err);
     AUTO_FREE char *text = join_token_print(&token);
     AUTO_FREE char *longer = mem_printf("%sAA", text);
@@ -85,7 +83,7 @@ struct hall {
 static void hall_init(struct hall *hall, uint64_t uses)
 {
     char secret[KEYS_TEXT_SIZE];
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&hall->dir);
     hall->invite =
         (struct invite){ .made_ms = 1000000, .ends_ms = 2000000, .uses = uses };
@@ -113,14 +111,13 @@ static void new_key(char key[KEYS_TEXT_SIZE])
     assert_int_equal(zmq_curve_new_pair(key, secret, NULL), ERR_OK);
 }
 
-static void test_uses(void **state)
+static void test_uses(void **)
 {
-    UNUSED(state);
     struct hall hall;
     struct invite found;
     char keys[3][KEYS_TEXT_SIZE];
     char names[3][NAME_BYTES_MAX + 1];
-    struct err err = { 0 };
+    struct err err = {};
     hall_init(&hall, 2);
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         new_key(keys[i]);
@@ -149,13 +146,12 @@ static void test_uses(void **state)
     tmpdir_fini(&hall.dir);
 }
 
-static void test_time(void **state)
+static void test_time(void **)
 {
-    UNUSED(state);
     struct hall hall;
     char key[KEYS_TEXT_SIZE];
     char name[NAME_BYTES_MAX + 1];
-    struct err err = { 0 };
+    struct err err = {};
     hall_init(&hall, 2);
     new_key(key);
     assert_code(hall_join(&hall, key, "a", 2000000, name, &err), ERR_DENIED);
@@ -180,7 +176,7 @@ static void test_time(void **state)
 static void expect_name(const char *wanted, const char *expected)
 {
     struct hall hall;
-    struct err err = { 0 };
+    struct err err = {};
     char key[KEYS_TEXT_SIZE];
     char name[NAME_BYTES_MAX + 1];
     hall_init(&hall, 1);
@@ -191,9 +187,8 @@ static void expect_name(const char *wanted, const char *expected)
 }
 
 /* Names from outside: files are named by them, and ids of agents begin with them. */
-static void test_names(void **state)
+static void test_names(void **)
 {
-    UNUSED(state);
     expect_name("node-7.4711_3", "node-7.4711_3");
     expect_name("../../x", "x");
     expect_name("", "agent");

@@ -19,13 +19,12 @@ static mode_t mode_of(struct tmpdir *dir, const char *name)
     return st.st_mode & 0777u;
 }
 
-static void test_generate(void **state)
+static void test_generate(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     const char *keys = tmpdir_path(&dir, "home/keys");
-    struct err err = { 0 };
+    struct err err = {};
     assert_false(keys_have_coordinator(keys));
     assert_ok(keys_generate(keys, "node-1", &err), &err);
     assert_true(keys_have_coordinator(keys));
@@ -48,12 +47,11 @@ static void test_generate(void **state)
     assert_int_equal(agent.secret_key[0], 0);
 }
 
-static void test_never_overwrites(void **state)
+static void test_never_overwrites(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct keys_coordinator before;
     struct keys_coordinator after;
     struct keys_agent agent;
@@ -75,9 +73,8 @@ static void test_never_overwrites(void **state)
     assert_false(fsx_exists(tmpdir_path(&dir, "b.key")));
 }
 
-static void test_names(void **state)
+static void test_names(void **)
 {
-    UNUSED(state);
     static const char *const BAD[] = { "",    ".a", "-a",          "a/b", "../x",
                                        "a b", "ä",  "coordinator", "a\nb" };
     static const char *const GOOD[] = { "a", "0", "node-1.rack_2", "A" };
@@ -99,12 +96,11 @@ static void test_names(void **state)
     assert_code(keys_name_check(longest, NULL), ERR_OK);
 }
 
-static void test_open_modes_refused(void **state)
+static void test_open_modes_refused(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct keys_coordinator coordinator;
     struct keys_agent agent;
     assert_ok(keys_generate(dir.path, "n", &err), &err);
@@ -126,9 +122,8 @@ static enum err_code load_text(struct tmpdir *dir, const char *text, struct err 
     return keys_load_agent(path, &agent, err);
 }
 
-static void test_malformed_files(void **state)
+static void test_malformed_files(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         const char *problem;
@@ -146,14 +141,14 @@ static void test_malformed_files(void **state)
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
-        struct err err = { 0 };
+        struct err err = {};
         assert_code(load_text(&dir, CASES[i].text, &err), ERR_CORRUPT);
         assert_non_null(strstr(err.msg, "x.key"));
         if (strstr(err.msg, CASES[i].problem) == NULL) {
             fail_msg("case %zu: %s", i, err.msg);
         }
     }
-    struct err err = { 0 };
+    struct err err = {};
     struct keys_agent agent;
     assert_code(keys_load_agent(tmpdir_path(&dir, "none.key"), &agent, &err),
                 ERR_NOTFOUND);
@@ -165,10 +160,9 @@ static void test_malformed_files(void **state)
 }
 
 /* A public half that does not fit its secret would fail at the handshake only. */
-static void test_foreign_public_key(void **state)
+static void test_foreign_public_key(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     char public_key[KEYS_TEXT_SIZE];
     char secret_key[KEYS_TEXT_SIZE];
     char other[KEYS_TEXT_SIZE];
@@ -183,12 +177,11 @@ static void test_foreign_public_key(void **state)
     assert_null(strstr(err.msg, secret_key));
 }
 
-static void test_allow_list(void **state)
+static void test_allow_list(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct keys_agent a;
     struct keys_agent b;
     struct keys_allow *allow = keys_allow_create(dir.path);

@@ -62,10 +62,8 @@ static void flood_drained(struct side *side, uint64_t peer)
     flood_send(side, peer);
 }
 
-static void
-flood_recv(struct side *side, uint64_t peer, const uint8_t *data, size_t len)
+static void flood_recv(struct side *side, uint64_t, const uint8_t *data, size_t len)
 {
-    UNUSED(peer);
     struct flood *flood = side->data;
     assert_int_equal(len, SMALL);
     assert_int_equal(frame_number(data, len), flood->expected);
@@ -99,9 +97,8 @@ static void test_flood(void **state)
 
 /* ---- big frames ---- */
 
-static void big_recv(struct side *side, uint64_t peer, const uint8_t *data, size_t len)
+static void big_recv(struct side *side, uint64_t, const uint8_t *data, size_t len)
 {
-    UNUSED(peer);
     assert_int_equal(len, MESSAGE_BYTES_MAX);
     assert_int_equal(data[len - 1], 0);
     side->data = side;
@@ -321,12 +318,8 @@ static void on_closed_late(void *ctx)
     side->net->sides_open--;
 }
 
-static void
-close_recv(struct side *side, uint64_t peer, const uint8_t *data, size_t len)
+static void close_recv(struct side *side, uint64_t, const uint8_t *, size_t)
 {
-    UNUSED(peer);
-    UNUSED(data);
-    UNUSED(len);
     struct transport *t = side->t;
     side->t = NULL;
     transport_close(t, on_closed_late, side);
@@ -386,7 +379,7 @@ static void test_names(void **state)
     struct net net;
     struct side server;
     struct transport *other = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     net_init(&net, kind_of(state));
     net_listen(&net, &server, 0);
     struct transport_unix_config config = { .loop = &net.loop, .name = net.endpoint };
@@ -397,9 +390,8 @@ static void test_names(void **state)
     net_fini(&net);
 }
 
-static void test_local_endpoints(void **state)
+static void test_local_endpoints(void **)
 {
-    UNUSED(state);
     static const char *const LOCAL[] = { "ipc:///a/b", "tcp://127.0.0.1:5570",
                                          "tcp://127.1.2.3:*", "tcp://localhost:1",
                                          "tcp://[::1]:5570" };

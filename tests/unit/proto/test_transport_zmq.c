@@ -22,7 +22,7 @@ connect_with(struct net *net, struct side *side, const struct keys_agent *keys)
     side_init(net, side);
     struct transport_zmq_config config = net_client_config(net, side);
     config.client_keys = keys;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(transport_zmq_connect(&config, &side->t, &err), &err);
 }
 
@@ -42,9 +42,8 @@ static void assert_serves(struct net *net, struct side *server)
 
 /* ---- keys ---- */
 
-static void test_user_id(void **state)
+static void test_user_id(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     net_init(&net, NET_CURVE);
@@ -55,9 +54,8 @@ static void test_user_id(void **state)
     net_fini(&net);
 }
 
-static void test_no_user_id_without_keys(void **state)
+static void test_no_user_id_without_keys(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     net_init(&net, NET_TCP);
@@ -68,16 +66,15 @@ static void test_no_user_id_without_keys(void **state)
     net_fini(&net);
 }
 
-static void test_unknown_key(void **state)
+static void test_unknown_key(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     struct side client;
     net_init(&net, NET_CURVE);
     net_listen(&net, &server, 0);
     /* The right coordinator, but this key has been taken off the list. */
-    struct err err = { 0 };
+    struct err err = {};
     struct keys_agent stranger;
     assert_ok(keys_generate(net.dir.path, "stranger", &err), &err);
     assert_ok(keys_load_agent(tmpdir_path(&net.dir, "stranger.key"), &stranger, &err),
@@ -99,16 +96,15 @@ static void test_unknown_key(void **state)
     net_fini(&net);
 }
 
-static void test_key_added_while_serving(void **state)
+static void test_key_added_while_serving(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     struct side client;
     net_init(&net, NET_CURVE);
     net_listen(&net, &server, 0);
     assert_serves(&net, &server);
-    struct err err = { 0 };
+    struct err err = {};
     struct keys_agent late;
     assert_ok(keys_generate(net.dir.path, "late", &err), &err);
     assert_ok(keys_load_agent(tmpdir_path(&net.dir, "late.key"), &late, &err), &err);
@@ -122,9 +118,8 @@ static void test_key_added_while_serving(void **state)
     net_fini(&net);
 }
 
-static void test_client_without_keys(void **state)
+static void test_client_without_keys(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     struct side client;
@@ -143,9 +138,8 @@ static void test_client_without_keys(void **state)
     net_fini(&net);
 }
 
-static void test_server_without_keys(void **state)
+static void test_server_without_keys(void **)
 {
-    UNUSED(state);
     struct net net;
     struct net keys;
     struct side server;
@@ -164,9 +158,8 @@ static void test_server_without_keys(void **state)
 }
 
 /* The client's file is of another coordinator: it must not talk to this one. */
-static void test_wrong_coordinator_key(void **state)
+static void test_wrong_coordinator_key(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     struct side client;
@@ -186,9 +179,8 @@ static void test_wrong_coordinator_key(void **state)
     net_fini(&net);
 }
 
-static void test_one_server_with_keys(void **state)
+static void test_one_server_with_keys(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     struct side second;
@@ -200,7 +192,7 @@ static void test_one_server_with_keys(void **state)
     config.client_keys = NULL;
     config.server_keys = &net.server_keys;
     config.keys_dir = net.dir.path;
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(transport_zmq_listen(&config, &second.t, &err), ERR_EXISTS);
     net.sides_open--;
     side_close(&server);
@@ -265,17 +257,15 @@ static void garbage_on(enum net_kind kind)
     net_fini(&net);
 }
 
-static void test_garbage(void **state)
+static void test_garbage(void **)
 {
-    UNUSED(state);
     garbage_on(NET_TCP);
     garbage_on(NET_CURVE);
 }
 
 /* A connection that never says anything holds nobody up. */
-static void test_silent_connection(void **state)
+static void test_silent_connection(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     net_init(&net, NET_TCP);
@@ -289,9 +279,8 @@ static void test_silent_connection(void **state)
 }
 
 /* Without a server: said once an outage, and the connection comes by itself later. */
-static void test_nobody_there(void **state)
+static void test_nobody_there(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     struct side client;
@@ -314,9 +303,8 @@ static void test_nobody_there(void **state)
 }
 
 /* Not a ZeroMQ server at all: said, not crashed on. */
-static void test_not_a_coordinator(void **state)
+static void test_not_a_coordinator(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side client;
     net_init(&net, NET_TCP);
@@ -394,9 +382,8 @@ static void burst(struct side *client, uint64_t peer)
 }
 
 /* The edge that says "send on" may be swallowed by the look before blocking. */
-static void test_send_goes_on(void **state)
+static void test_send_goes_on(void **)
 {
-    UNUSED(state);
     struct remote remote = { .done = false };
     struct net net;
     struct side client;
@@ -411,7 +398,7 @@ static void test_send_goes_on(void **state)
         side_init(&net, &client);
         struct transport_zmq_config config = net_client_config(&net, &client);
         config.backlog_bytes_max = 4000;
-        struct err err = { 0 };
+        struct err err = {};
         assert_ok(transport_zmq_connect(&config, &client.t, &err), &err);
         next = 0;
         client.data = &next;
@@ -431,9 +418,8 @@ static void test_send_goes_on(void **state)
 
 /* ---- addresses ---- */
 
-static void test_ipc_mode(void **state)
+static void test_ipc_mode(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     net_init(&net, NET_IPC);
@@ -449,9 +435,8 @@ static void test_ipc_mode(void **state)
 }
 
 /* What a crash leaves is replaced. */
-static void test_ipc_stale_file(void **state)
+static void test_ipc_stale_file(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     net_init(&net, NET_IPC);
@@ -466,9 +451,8 @@ static void test_ipc_stale_file(void **state)
     net_fini(&net);
 }
 
-static void test_ipc_long_path(void **state)
+static void test_ipc_long_path(void **)
 {
-    UNUSED(state);
     struct net net;
     struct side server;
     struct side client;
@@ -494,9 +478,8 @@ static void test_ipc_long_path(void **state)
     net_fini(&net);
 }
 
-static void test_bad_endpoints(void **state)
+static void test_bad_endpoints(void **)
 {
-    UNUSED(state);
     struct net net;
     struct net elsewhere; /* one server a hub listens on TCP */
     struct side server;
@@ -528,7 +511,7 @@ static void test_bad_endpoints(void **state)
         side_init(&elsewhere, &other);
         struct transport_zmq_config config = net_client_config(&elsewhere, &other);
         config.endpoint = cases[i].endpoint;
-        struct err err = { 0 };
+        struct err err = {};
         enum err_code code = transport_zmq_listen(&config, &other.t, &err);
         if (code != cases[i].code || strstr(err.msg, cases[i].text) == NULL) {
             fail_msg("case %zu: %s: %s", i, err_name(code), err.msg);

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
+#include "core/spec/space.h"
 #include "pruners/pruners.h"
 #include "pruners/registry.h"
 #include "tests/lib/test.h"
@@ -79,9 +80,8 @@ static double around_zero(struct rng *rng)
     return values[rng_below(rng, ARRAY_LEN(values))];
 }
 
-static void thresholds_are_those_of_selection(void **state)
+static void thresholds_are_those_of_selection(void **)
 {
-    UNUSED(state);
     run(3, any);
     run(2, any);
     run(3, around_zero);
@@ -89,9 +89,8 @@ static void thresholds_are_those_of_selection(void **state)
 }
 
 /* Reports come every 50 steps; with `min: 2` the rungs are at the second and sixth. */
-static void rungs_may_count_reports(void **state)
+static void rungs_may_count_reports(void **)
 {
-    UNUSED(state);
     static const size_t rungs_after[] = { 0, 1, 1, 1, 1, 2 };
     const struct pruner_ops *ops = &pruner_asha;
     int64_t steps[] = { 50, 100, 150, 200, 250, 300 };
@@ -101,7 +100,7 @@ static void rungs_may_count_reports(void **state)
     options[option_find(ops->options, ops->options_len, "min")] = 2;
     options[option_find(ops->options, ops->options_len, "unit")] = 1;
     const struct stop_rule rule = { .ops = ops, .options = options };
-    const struct rung_table rungs = { 0 };
+    const struct rung_table rungs = {};
     for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
         struct curve own = { .len = i + 1, .steps = steps, .losses = losses };
         struct prune_view view = { .rules = &rule,
@@ -116,9 +115,63 @@ static void rungs_may_count_reports(void **state)
     }
 }
 
+static bool length_of(const void *lengths, uint32_t trial, double *x_out)
+{
+    x_out[0] = ((const double *)lengths)[trial];
+    return true;
+}
+
+/* The step at which the trial is stopped, or 0. Its curve is flat. */
+static int64_t halve(struct prune_view view, struct rung_table *rungs, double loss)
+{
+    int64_t length = (int64_t)((const double *)view.points)[view.trial];
+    for (int64_t step = 1; step <= length; step++) {
+        struct prune_verdict verdict;
+        view.own = &(struct curve){ .len = 1, .steps = &step, .losses = &loss };
+        view.newest = step;
+        view.rungs = rungs;
+        pruner_decide(&view, &verdict);
+        for (size_t i = 0; i < verdict.reached_len; i++) {
+            rung_table_add(rungs, verdict.reached[i].key,
+                           (struct rung_entry){ .trial = view.trial, .loss = loss });
+        }
+        if (verdict.stop) {
+            assert_true(verdict.has_forecast && verdict.forecast == loss);
+            return step;
+        }
+    }
+    return 0;
+}
+
+static void halving_compares_at_shares_of_each_length(void **)
+{
+    static const double lengths[] = { 25, 100, 50, 1, 25, 25, 50, 10 };
+    static const double losses[] = { 5, 6, 5, 9, 3, 7, 4, 2 };
+    /* Trial 2 ties. Trial 6 is second of six at the first rung, but of three at the
+     * next. */
+    static const int64_t stops[] = { 0, 12, 6, 0, 0, 3, 18, 0 };
+    char name[] = "epochs";
+    struct param epochs = { .name = name, .kind = PARAM_INT, .low = 1, .high = 100 };
+    const struct space space = { .params = &epochs, .len = 1 };
+    const struct stop_rule rule = { .ops = &pruner_halving, .length = name };
+    struct rung_table rungs = {};
+    for (uint32_t i = 0; i < ARRAY_LEN(lengths); i++) {
+        const struct prune_view view = { .rules = &rule,
+                                         .rule = &rule,
+                                         .trial = i,
+                                         .space = &space,
+                                         .point_of = length_of,
+                                         .points = lengths };
+        assert_int_equal(halve(view, &rungs, losses[i]), stops[i]);
+    }
+    rung_table_fini(&rungs);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(thresholds_are_those_of_selection),
-                                        TEST(rungs_may_count_reports) };
+    const struct CMUnitTest tests[] = {
+        TEST(thresholds_are_those_of_selection), TEST(rungs_may_count_reports),
+        TEST(halving_compares_at_shares_of_each_length)
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -127,6 +127,7 @@ static bool report(struct replayed *r, uint32_t trial, int64_t step, double loss
     struct prune_view view = { .rules = r->rules.rules,
                                .rule = r->rules.rules,
                                .sweep = r->study,
+                               .like_optuna = true,
                                .maximize = r->sign < 0,
                                .trial = trial,
                                .own = &r->curves[trial],
@@ -180,12 +181,11 @@ static size_t replay(json_t *item, size_t *decisions)
     return wrong;
 }
 
-static void golden_decisions_agree(void **state)
+static void golden_decisions_agree(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     json_t *list = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     size_t decisions = 0;
     size_t i = 0;
     json_t *item = NULL;

@@ -73,9 +73,8 @@ static struct sim_outcome run(const struct sim_curve *curves,
     return run_mode(curves, curves_len, rule, false, parallel, seed);
 }
 
-static void nothing_is_saved_without_a_rule(void **state)
+static void nothing_is_saved_without_a_rule(void **)
 {
-    UNUSED(state);
     for (int64_t first = 0; first <= 1; first++) {
         struct sim_curve curves[CURVES] = { { .seconds = NULL } };
         make_curves(curves, first);
@@ -91,10 +90,9 @@ static void nothing_is_saved_without_a_rule(void **state)
     }
 }
 
-static void a_rule_saves_and_finds_the_best(void **state)
+static void a_rule_saves_and_finds_the_best(void **)
 {
     struct sim_curve curves[CURVES] = { { .seconds = NULL } };
-    UNUSED(state);
     make_curves(curves, 1);
     for (uint64_t seed = 0; seed < 10; seed++) {
         struct sim_outcome outcome = run(curves, CURVES, "asha", 4, seed);
@@ -109,10 +107,9 @@ static void a_rule_saves_and_finds_the_best(void **state)
 }
 
 /* Who goes on later costs the steps that it was spared, and nothing twice. */
-static void stopped_trials_go_on(void **state)
+static void stopped_trials_go_on(void **)
 {
     struct sim_curve curves[CURVES] = { { .seconds = NULL } };
-    UNUSED(state);
     make_curves(curves, 1);
     for (uint64_t seed = 0; seed < 10; seed++) {
         struct sim_outcome outcome = run_mode(curves, CURVES, "asha", true, 4, seed);
@@ -130,9 +127,8 @@ static void stopped_trials_go_on(void **state)
 static enum err_code suggest_low(const struct suggest_request *request,
                                  double *x_out,
                                  uint64_t *cursor_out,
-                                 struct err *err)
+                                 struct err *)
 {
-    UNUSED(err);
     assert_int_equal(*cursor_out, request->trial);
     assert_int_equal(request->open_len + request->history_len, request->trial);
     *x_out = 0;
@@ -141,7 +137,7 @@ static enum err_code suggest_low(const struct suggest_request *request,
 }
 
 /* The nearest trainings that were not begun, so the best come first here. */
-static void a_sampler_chooses_the_nearest(void **state)
+static void a_sampler_chooses_the_nearest(void **)
 {
     struct param param = { .kind = PARAM_FLOAT, .high = CURVES };
     struct space space = { .params = &param, .len = 1 };
@@ -150,7 +146,6 @@ static void a_sampler_chooses_the_nearest(void **state)
     struct stop_rules nothing = { .len = 0 };
     struct sim_curve curves[CURVES] = { { .seconds = NULL } };
     struct sim_outcome outcome;
-    UNUSED(state);
     make_curves(curves, 1);
     for (size_t i = 0; i < CURVES; i++) {
         curves[i].x = mem_alloc(sizeof(double));
@@ -170,10 +165,9 @@ static void a_sampler_chooses_the_nearest(void **state)
     free_curves(curves);
 }
 
-static void recorded_seconds_are_the_clock(void **state)
+static void recorded_seconds_are_the_clock(void **)
 {
     struct sim_curve curves[CURVES] = { { .seconds = NULL } };
-    UNUSED(state);
     make_curves(curves, 1);
     for (size_t i = 0; i < CURVES; i++) {
         curves[i].seconds = mem_alloc_array(LEN, sizeof(double));
@@ -187,10 +181,9 @@ static void recorded_seconds_are_the_clock(void **state)
     free_curves(curves);
 }
 
-static void failed_trials_are_no_result(void **state)
+static void failed_trials_are_no_result(void **)
 {
     struct sim_curve curves[CURVES] = { { .seconds = NULL } };
-    UNUSED(state);
     make_curves(curves, 1);
     curves[0].objective = (double)NAN;
     struct sim_outcome outcome = run(curves, CURVES, "none", 3, 1);
@@ -204,9 +197,8 @@ static void failed_trials_are_no_result(void **state)
     free_curves(curves);
 }
 
-static void gaps_are_relative(void **state)
+static void gaps_are_relative(void **)
 {
-    UNUSED(state);
     struct sim_outcome outcome = { .best = -0.9, .best_full = -1.0 };
     assert_near(sim_outcome_gap(&outcome), 0.1, 1e-12);
     outcome.best = (double)NAN;
@@ -247,9 +239,8 @@ sum_of(const struct sim_curve *curves, const char *rule, double *gaps_out)
     return sum;
 }
 
-static void auto_bears_crossing_curves(void **state)
+static void auto_bears_crossing_curves(void **)
 {
-    UNUSED(state);
     AUTO_FREE struct sim_curve *curves = mem_alloc_array(CROSSING, sizeof *curves);
     double gaps = 0;
     double plain_gaps = 0;
@@ -285,9 +276,8 @@ static struct sim_outcome sum_of_rising(double gain, double *gaps_out)
     return sum;
 }
 
-static void auto_loosens_only_where_slow_starters_win(void **state)
+static void auto_loosens_only_where_slow_starters_win(void **)
 {
-    UNUSED(state);
     double gaps = 0;
     (void)sum_of_rising(0.08, &gaps);
     assert_true(gaps / 10 < 0.005);

@@ -39,9 +39,8 @@ static void add(struct history *history, double loss, const double *x)
         x);
 }
 
-static void a_warp_is_a_log_scale(void **state)
+static void a_warp_is_a_log_scale(void **)
 {
-    UNUSED(state);
     /* From 1 to 1000, the middle of a log scale is the root of 1000. */
     double middle = (sqrt(1000) - 1) / 999;
     assert_true(fabs(logscale_warp(999, middle) - 0.5) < 1e-12);
@@ -50,9 +49,8 @@ static void a_warp_is_a_log_scale(void **state)
     assert_true(fabs(logscale_unwarp(-999, 0.5) - (1 - middle)) < 1e-12);
 }
 
-static void scales_are_found_from_either_end(void **state)
+static void scales_are_found_from_either_end(void **)
 {
-    UNUSED(state);
     AUTO_SWEEP_SPEC struct sweep_spec *spec = spec_rig_space(SPACE, "");
     for (uint64_t seed = 0; seed < 3; seed++) {
         struct rng rng = rng_stream(seed, 0, STR_LIT("adapt"), RNG_TEST);
@@ -89,9 +87,8 @@ static double limit_of(const double *losses, size_t len)
     return diverged_limit(spec->space, &history, len);
 }
 
-static void gaps_and_plateaus_have_diverged(void **state)
+static void gaps_and_plateaus_have_diverged(void **)
 {
-    UNUSED(state);
     const double huge[] = { 0.5, 1e6, 0.9, 0.7, 3e9, 1.4, 0.6 };
     const double chance[] = { 0.5, 2.31, 0.9, 2.29, 1.7, 2.3, 1.3, 0.6, 2.3 };
     const double even[] = { 0.5, 2.3, 0.9, 2, 1.7, 1.5, 1.3, 0.7, 1.1 };
@@ -111,8 +108,11 @@ static void suggest_all(const struct sampler_ops *sampler,
                         struct history *history,
                         uint64_t *cursors)
 {
-    struct suggest_request request = { space, .seed = 5, .history = history,
-                                       .failures_teach = true };
+    struct suggest_request request = {
+        space,
+        .seed = 5,
+        .history = history,
+    };
     for (; request.trial < TRIALS; request.history_len = ++request.trial) {
         double x[DIMS];
         cursors[request.trial] = request.cursor;
@@ -125,9 +125,8 @@ static void suggest_all(const struct sampler_ops *sampler,
 }
 
 /* Backwards, so that each request finds the caches of a longer history. */
-static void suggestions_follow_from_their_prefix(void **state)
+static void suggestions_follow_from_their_prefix(void **)
 {
-    UNUSED(state);
     AUTO_SWEEP_SPEC struct sweep_spec *spec = spec_rig_space(SPACE, "");
     const struct sampler_ops *samplers[] = { &sampler_auto, &sampler_gp };
     for (size_t s = 0; s < ARRAY_LEN(samplers); s++) {
@@ -137,9 +136,8 @@ static void suggestions_follow_from_their_prefix(void **state)
         suggest_all(samplers[s], spec->space, &history, cursors);
         for (uint32_t i = TRIALS; i-- > 0;) {
             const struct suggest_request request = {
-                spec->space,           .seed = 5,           .trial = i,
-                .cursor = cursors[i],  .history = &history, .history_len = i,
-                .failures_teach = true
+                spec->space,          .seed = 5,           .trial = i,
+                .cursor = cursors[i], .history = &history, .history_len = i,
             };
             double x[DIMS];
             uint64_t next = 0;

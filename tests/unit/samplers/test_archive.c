@@ -29,9 +29,8 @@ static void add_rows(struct history *history, size_t len)
     }
 }
 
-static void few_rows_are_all_kept(void **state)
+static void few_rows_are_all_kept(void **)
 {
-    UNUSED(state);
     struct history history;
     size_t len = 0;
     history_init_more(&history, 1, (struct history_more){ 1, 1 });
@@ -45,9 +44,8 @@ static void few_rows_are_all_kept(void **state)
     history_fini(&history);
 }
 
-static void of_many_the_front_is_kept(void **state)
+static void of_many_the_front_is_kept(void **)
 {
-    UNUSED(state);
     struct history history;
     size_t len = 0;
     size_t on_front = 0;
@@ -68,9 +66,8 @@ static void of_many_the_front_is_kept(void **state)
 }
 
 /* It does not matter how often it was asked before, nor for fewer rows. */
-static void it_follows_from_the_rows(void **state)
+static void it_follows_from_the_rows(void **)
 {
-    UNUSED(state);
     struct history history;
     uint32_t once[ARCHIVE_MOST];
     size_t once_len = 0;

@@ -3,6 +3,7 @@
 #include "tests/lib/test.h"
 
 #include "base/limits.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/strbuf.h"
 #include "samplers/auto/internal.h"
@@ -23,9 +24,8 @@ static void check_kept(struct auto_origin origin, size_t params, const char *wor
     assert_string_equal(strbuf_cstr(&out), words);
 }
 
-static void origins_are_kept(void **state)
+static void origins_are_kept(void **)
 {
-    UNUSED(state);
     check_kept((struct auto_origin){ .maker = AUTO_START, .known = AUTO_KNOWN_MAX }, 3,
                "quasi-random: the first trials cover the space");
     check_kept(
@@ -43,10 +43,8 @@ static void origins_are_kept(void **state)
     assert_int_equal(auto_origin_unpack(UINT64_MAX).maker, AUTO_NOBODY);
 }
 
-/* A study of `auto`, by default as before SWEEP_RULES 3, in which each trial ends as
- * `value` says; NaN: it fails. */
+/* A study of `auto`, in which each trial ends as `value` says; NaN: it fails. */
 struct search {
-    const struct sampler_ops *sampler;
     struct sweep_spec *spec;
     struct history history;
     struct suggest_request request;
@@ -56,14 +54,14 @@ struct search {
 static void search_init(struct search *search)
 {
     *search = (struct search){
-        .sampler = sampler_auto.previous->previous,
         .spec = spec_rig_space("  x: {float: [0, 1]}\n  y: {float: [0, 1]}\n", "")
     };
     history_init(&search->history, 2);
-    search->request = (struct suggest_request){ .space = search->spec->space,
-                                                .seed = 3,
-                                                .history = &search->history,
-                                                .failures_teach = true };
+    search->request = (struct suggest_request){
+        .space = search->spec->space,
+        .seed = 3,
+        .history = &search->history,
+    };
 }
 
 static void search_fini(struct search *search)
@@ -75,10 +73,9 @@ static void search_fini(struct search *search)
 static enum auto_maker search_ask(struct search *search)
 {
     struct suggest_request *request = &search->request;
-    struct err err = { 0 };
+    struct err err = {};
     request->history_len = search->history.len;
-    assert_ok(search->sampler->suggest(request, search->x, &request->cursor, &err),
-              &err);
+    assert_ok(auto_plain_suggest(request, search->x, &request->cursor, &err), &err);
     request->trial++;
     return auto_origin_unpack(request->cursor).maker;
 }
@@ -93,9 +90,8 @@ static void search_tell(struct search *search, double loss)
         search->x);
 }
 
-static void the_first_cover_the_space(void **state)
+static void the_first_cover_the_space(void **)
 {
-    UNUSED(state);
     struct search search;
     bool seen[4][2] = { { false } };
     search_init(&search);
@@ -118,7 +114,7 @@ static size_t count_tpe(double (*value)(double x), size_t trials)
     search_init(&search);
     for (size_t i = 0; i < trials; i++) {
         enum auto_maker maker = search_ask(&search);
-        assert_true((maker == AUTO_START) == (i < 10));
+        assert_true((maker == AUTO_START) == (i < 8));
         count += maker == AUTO_TPE;
         search_tell(&search, value(search.x[0]) + value(search.x[1]));
     }
@@ -132,21 +128,20 @@ static double smooth(double x)
 }
 
 /* TPE is asked seldom where the process does well. */
-static void then_models_take_turns(void **state)
+static void then_models_take_turns(void **)
 {
-    UNUSED(state);
     assert_int_equal(count_tpe(smooth, 48), 0);
     assert_in_range(count_tpe(smooth, 88), 5, 10);
 }
 
 /* The process is asked although most trials were stopped, once some have finished. */
-static void stopped_trials_change_no_turn(void **state)
+static void stopped_trials_change_no_turn(void **)
 {
-    UNUSED(state);
     struct search search;
     search_init(&search);
     for (size_t i = 0; i < 30; i++) {
-        assert_int_equal(search_ask(&search), i < 10 ? AUTO_START : AUTO_GP);
+        enum auto_maker maker = search_ask(&search);
+        assert_true((maker == AUTO_START) == (i < 8) && maker != AUTO_TPE);
         search_tell(&search, search.x[0]);
         search.history.state[i] = i % 3 == 0 ? TRIAL_FINISHED : TRIAL_PRUNED;
     }
@@ -154,13 +149,12 @@ static void stopped_trials_change_no_turn(void **state)
 }
 
 /* Of trials that were all stopped only TPE learns. */
-static void tpe_is_alone_without_results(void **state)
+static void tpe_is_alone_without_results(void **)
 {
-    UNUSED(state);
     struct search search;
     search_init(&search);
     for (size_t i = 0; i < 14; i++) {
-        assert_int_equal(search_ask(&search), i < 10 ? AUTO_START : AUTO_TPE);
+        assert_int_equal(search_ask(&search), i < 8 ? AUTO_START : AUTO_TPE);
         search_tell(&search, search.x[0]);
         search.history.state[i] = TRIAL_PRUNED;
     }
@@ -168,9 +162,8 @@ static void tpe_is_alone_without_results(void **state)
 }
 
 /* `tpe` keeps away from what failed, before anything is known to work. */
-static void failures_end_the_start(void **state)
+static void failures_end_the_start(void **)
 {
-    UNUSED(state);
     struct search search;
     search_init(&search);
     (void)search_ask(&search);
@@ -179,12 +172,6 @@ static void failures_end_the_start(void **state)
     search_tell(&search, 1.0);
     assert_int_equal(search_ask(&search), AUTO_START);
     search_fini(&search);
-}
-
-static void newest_init(struct search *search)
-{
-    search_init(search);
-    search->sampler = &sampler_auto;
 }
 
 static size_t count_repeats(const struct history *history)
@@ -200,12 +187,11 @@ static size_t count_repeats(const struct history *history)
 }
 
 /* The slope leads into a corner, and a small well elsewhere is deeper. */
-static void a_corner_is_tried_once_and_left(void **state)
+static void a_corner_is_tried_once_and_left(void **)
 {
-    UNUSED(state);
     struct search search;
     double best = HUGE_VAL;
-    newest_init(&search);
+    search_init(&search);
     for (size_t i = 0; i < 50; i++) {
         (void)search_ask(&search);
         bool in_well = fabs(search.x[0] - 0.7) < 0.12 && fabs(search.x[1] - 0.6) < 0.12;
@@ -218,11 +204,10 @@ static void a_corner_is_tried_once_and_left(void **state)
     search_fini(&search);
 }
 
-static void equal_results_repeat_no_point(void **state)
+static void equal_results_repeat_no_point(void **)
 {
-    UNUSED(state);
     struct search search;
-    newest_init(&search);
+    search_init(&search);
     for (size_t i = 0; i < 30; i++) {
         (void)search_ask(&search);
         search_tell(&search, 0.9);
@@ -232,14 +217,13 @@ static void equal_results_repeat_no_point(void **state)
 }
 
 /* Trainings of different lengths must not hand the search to TPE. */
-static void noisy_results_go_to_the_ensemble(void **state)
+static void noisy_results_go_to_the_ensemble(void **)
 {
-    UNUSED(state);
     struct search search;
     struct rng rng = rng_stream(1, 0, STR_LIT("noise"), RNG_TEST);
     size_t by_ensemble = 0;
     double distance = 0;
-    newest_init(&search);
+    search_init(&search);
     for (size_t i = 0; i < 40; i++) {
         by_ensemble += search_ask(&search) == AUTO_ENSEMBLE && i >= 20;
         distance += i >= 20 ? fabs(search.x[0] - 0.3) / 20 : 0;
@@ -251,12 +235,11 @@ static void noisy_results_go_to_the_ensemble(void **state)
     search_fini(&search);
 }
 
-static void first_trials_lie_near_a_guess(void **state)
+static void first_trials_lie_near_a_guess(void **)
 {
-    UNUSED(state);
     struct search search;
     double mean = 0;
-    newest_init(&search);
+    search_init(&search);
     search.spec->space->params[0].has_guess = true;
     search.spec->space->params[0].guess = 1;
     for (size_t i = 0; i < 32; i++) {
@@ -267,13 +250,12 @@ static void first_trials_lie_near_a_guess(void **state)
     search_fini(&search);
 }
 
-static void imported_points_are_not_repeated(void **state)
+static void imported_points_are_not_repeated(void **)
 {
-    UNUSED(state);
     struct search old;
     struct search search;
-    newest_init(&old);
-    newest_init(&search);
+    search_init(&old);
+    search_init(&search);
     (void)search_ask(&old);
     history_add(&search.history,
                 (struct history_row){ .trial = HISTORY_PRIOR, .state = TRIAL_FINISHED },
@@ -288,7 +270,7 @@ static int64_t last_step(const struct history *history, size_t rows)
 {
     int64_t last = 0;
     for (size_t i = 0; i < rows; i++) {
-        last = history->step[i] > last ? history->step[i] : last;
+        last = MAX_OF(history->step[i], last);
     }
     return last;
 }
@@ -314,9 +296,8 @@ static void check_known(const struct history *history, size_t rows)
 }
 
 /* Also when trials end again, later steps make others early, and fewer rows count. */
-static void counts_follow_the_rows(void **state)
+static void counts_follow_the_rows(void **)
 {
-    UNUSED(state);
     enum {
         ROWS = 300
     };

@@ -5,6 +5,7 @@
 #include "tests/lib/test.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/sweep_spec.h"
 #include "samplers/cma/internal.h"
 #include "samplers/sampler.h"
@@ -38,7 +39,7 @@ static void must(enum err_code code, const struct err *err)
 static double run(struct search *search)
 {
     struct study *study = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     double best = HUGE_VAL;
     uint32_t asked = 0;
     must(study_create(search->text, STUDY_MINIMIZE, &study, &err), &err);
@@ -48,7 +49,7 @@ static double run(struct search *search)
             asked++;
         }
         double value = search->value(study_point(study, told));
-        best = value < best ? value : best;
+        best = MIN_OF(value, best);
         search->failed += isnan(value) ? 1 : 0;
         must(study_tell(study, told, value, &err), &err);
     }
@@ -70,9 +71,8 @@ static double valley(const double *x)
            + 10 * square(x[2] - d / 2 - 0.2) + square(d - 0.7);
 }
 
-static void follows_a_valley(void **state)
+static void follows_a_valley(void **)
 {
-    UNUSED(state);
     struct search one = { FLOATS "}", valley, 150, 1, 0 };
     struct search many = { FLOATS "}", valley, 300, 16, 0 };
     struct search careful = { FLOATS ", population: 20, sigma: 0.1}", valley, 200, 1,
@@ -89,9 +89,8 @@ static double mixed(const double *x)
 }
 
 /* Steps, choices of numbers, other choices, and a condition. */
-static void mixes_with_tpe(void **state)
+static void mixes_with_tpe(void **)
 {
-    UNUSED(state);
     struct search search = {
         "space: {i: {int: [0, 100]}, o: [1, 2, 4, 8], k: [u, v, w], "
         "z: {float: [0, 1], when: k == v}}\nsearch: {sampler: cmaes, seed: 3}",
@@ -108,9 +107,8 @@ static double fails_above(const double *x)
 }
 
 /* It begins in the part that fails. */
-static void leaves_what_fails(void **state)
+static void leaves_what_fails(void **)
 {
-    UNUSED(state);
     struct search search = { "space: {a: {float: [0, 1]}, b: {float: [0, 1]}}\n"
                              "search: {sampler: cmaes, seed: 3}",
                              fails_above, 100, 1, 0 };
@@ -126,9 +124,8 @@ static double shares(const double *x)
            + square(x[4] - 0.3);
 }
 
-static void keeps_relations(void **state)
+static void keeps_relations(void **)
 {
-    UNUSED(state);
     struct search search = {
         "space: {a: {float: [0, 1], step: 0.01}, b: {float: [0, 1], step: 0.01}, "
         "c: {float: [0, 1], step: 0.01}, p: {float: [0, 1]}, q: {float: [0, 1]}}\n"
@@ -162,17 +159,15 @@ static double waves_with(const char *restarts)
 }
 
 /* A single run stays in the minimum that it met first. */
-static void begins_again(void **state)
+static void begins_again(void **)
 {
-    UNUSED(state);
     assert_true(waves_with("none") > 0.2);
     assert_true(waves_with("ipop") < 0.1);
     assert_true(waves_with("bipop") < 0.1);
 }
 
-static void populations_grow(void **state)
+static void populations_grow(void **)
 {
-    UNUSED(state);
     struct rng rng = rng_stream(1, 0, STR_LIT(""), RNG_TEST);
     struct runs ipop = { .kind = RUNS_IPOP, .population = 8, .sigma = 0.2 };
     assert_int_equal(runs_next(&ipop, 100, &rng).population, 16);
@@ -256,7 +251,7 @@ static size_t found(const struct coords *coords, bool only_cells)
         evolution_begin(&e, NULL, 0.2);
         for (uint64_t round = 0; round < ROUNDS; round++) {
             double value = generation(coords, &e, seed, round * POPULATION, only_cells);
-            least = value < least ? value : least;
+            least = MIN_OF(value, least);
         }
         count += least == 0;
         evolution_fini(&e);
@@ -264,9 +259,8 @@ static size_t found(const struct coords *coords, bool only_cells)
     return count;
 }
 
-static void cells_tell_enough(void **state)
+static void cells_tell_enough(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_space("  a: {int: [0, 10]}\n  b: {int: [0, 10]}\n"
                        "  c: {int: [0, 10]}\n  d: {int: [0, 10]}\n",
@@ -287,14 +281,15 @@ static void suggest(const struct sweep_spec *spec,
                     uint32_t trial,
                     double *x_out)
 {
-    const struct suggest_request request = { .space = spec->space,
-                                             .options = spec->sampler_options,
-                                             .seed = spec->seed,
-                                             .trial = trial,
-                                             .history = history,
-                                             .history_len = history->len,
-                                             .failures_teach = true };
-    struct err err = { 0 };
+    const struct suggest_request request = {
+        .space = spec->space,
+        .options = spec->sampler_options,
+        .seed = spec->seed,
+        .trial = trial,
+        .history = history,
+        .history_len = history->len,
+    };
+    struct err err = {};
     uint64_t cursor = 0;
     assert_ok(sampler_cma.suggest(&request, x_out, &cursor, &err), &err);
 }
@@ -310,9 +305,8 @@ static void copy_history(const struct history *from, struct history *to)
     }
 }
 
-static void remembers_nothing_else(void **state)
+static void remembers_nothing_else(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_space("  a: {float: [0, 1]}\n  b: {float: [1e-3, 1], scale: log}\n"
                        "  i: {int: [0, 20]}\n  o: [1, 2, 4]\n",
@@ -357,23 +351,20 @@ static double noisy(const double *x, struct rng *rng)
 }
 
 /* No noise, but as hard to guess. */
-static double rough(const double *x, struct rng *rng)
+static double rough(const double *x, struct rng *)
 {
-    UNUSED(rng);
     return square(x[0] - 0.3) + square(x[1] - 0.6) + 0.2 * sin(1e7 * (x[0] + x[1]));
 }
 
-static double smooth(const double *x, struct rng *rng)
+static double smooth(const double *x, struct rng *)
 {
-    UNUSED(rng);
     return square(x[0] - 0.3) + square(x[1] - 0.6);
 }
 
 /* One point is tried twice where results look noisy, and only if they are does the
  * distribution take smaller steps. */
-static void rough_land_is_no_noise(void **state)
+static void rough_land_is_no_noise(void **)
 {
-    UNUSED(state);
     static const struct {
         double (*value)(const double *x, struct rng *rng);
         bool doubts;

@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "samplers/cma/internal.h"
 #include "tests/unit/core/spec_rig.h"
 
@@ -22,7 +23,7 @@ static double number_at(const json_t *array, size_t i)
 
 static void check(double got, double wanted, const char *id, const char *what)
 {
-    double scale = fabs(wanted) > 1 ? fabs(wanted) : 1;
+    double scale = MAX_OF(fabs(wanted), 1);
     if (!(fabs(got - wanted) <= TOLERANCE * scale)) {
         fail_msg("%s, %s: %.17g, expected %.17g", id, what, got, wanted);
     }
@@ -96,10 +97,10 @@ static void keep_margins(struct evolution *e, const json_t *steps, double *stret
         if (step > 0) {
             double last = nearbyint(1 / step) - 1; /* cuts lie midway between levels */
             double above = ceil(e->mean[k] / step - 0.5);
-            double low = above - 1 < 0 ? 0 : above - 1;
-            double high = above < 0 ? 0 : above;
-            low = low > last ? last : low;
-            high = high > last ? last : high;
+            double low = MAX_OF(0, above - 1);
+            double high = MAX_OF(0, above);
+            low = MIN_OF(last, low);
+            high = MIN_OF(last, high);
             margin_keep(e, k, (low + 0.5) * step, (high + 0.5) * step, &stretch[k]);
         }
     }
@@ -145,9 +146,8 @@ static void check_run(const json_t *run)
     evolution_fini(&e);
 }
 
-static void learns_as_the_package(void **state)
+static void learns_as_the_package(void **)
 {
-    UNUSED(state);
     const json_t *runs = json_object_get(golden, "runs");
     assert_int_equal(json_array_size(runs), 16);
     for (size_t i = 0; i < json_array_size(runs); i++) {
@@ -195,9 +195,8 @@ static void check_param(const json_t *param)
     sweep_spec_destroy(spec);
 }
 
-static void coordinates_as_optuna(void **state)
+static void coordinates_as_optuna(void **)
 {
-    UNUSED(state);
     const json_t *params = json_object_get(golden, "encode");
     assert_int_equal(json_array_size(params), 6);
     for (size_t i = 0; i < json_array_size(params); i++) {

@@ -41,9 +41,8 @@ order_of(struct history_more more, const struct trial *trials, size_t len)
     return digits;
 }
 
-static void states_and_constraints(void **state)
+static void states_and_constraints(void **)
 {
-    UNUSED(state);
     static const struct trial trials[] = {
         { TRIAL_FAILED, (double)NAN, 0, 0 }, { TRIAL_FINISHED, 2, 0, 0 },
         { TRIAL_FINISHED, 1, 0, 5 },         { TRIAL_PRUNED, 0, 3, 0 },
@@ -55,9 +54,8 @@ static void states_and_constraints(void **state)
     assert_int_equal(order_of(more, trials, ARRAY_LEN(trials)), 62974831);
 }
 
-static void several_objectives(void **state)
+static void several_objectives(void **)
 {
-    UNUSED(state);
     static const struct trial trials[] = {
         { TRIAL_FINISHED, 4, 0, 4 }, { TRIAL_FINISHED, 3, 0, 2.5 },
         { TRIAL_FINISHED, 1, 0, 5 }, { TRIAL_FINISHED, 2.9, 0, 2.6 },

@@ -33,8 +33,7 @@ static void search_init(struct search *search, const char *space)
     history_init(&search->history, search->spec->space->len);
     search->request =
         (struct suggest_request){ search->spec->space, .seed = 1,
-                                  .history = &search->history, .failures_teach = true,
-                                  .progress.slots = 1 };
+                                  .history = &search->history, .progress.slots = 1 };
 }
 
 static void search_fini(struct search *search)
@@ -76,9 +75,8 @@ static double rate(const struct search *search, double trees, double kind)
     return found;
 }
 
-static void improvement_is_per_second_at_first(void **state)
+static void improvement_is_per_second_at_first(void **)
 {
-    UNUSED(state);
     CLEANUP(search_fini) struct search search;
     search_init(&search, SPACE);
     tell_random(&search, 1);
@@ -88,9 +86,8 @@ static void improvement_is_per_second_at_first(void **state)
     assert_true(fabs(rate(&search, 300, 0) - rate(&search, 300, 1) - log(3)) < 0.15);
 }
 
-static void at_the_end_only_the_deadline_counts(void **state)
+static void at_the_end_only_the_deadline_counts(void **)
 {
-    UNUSED(state);
     CLEANUP(search_fini) struct search search;
     search_init(&search, SPACE);
     tell_random(&search, 1);
@@ -99,9 +96,8 @@ static void at_the_end_only_the_deadline_counts(void **state)
     assert_true(rate(&search, 300, 0) - rate(&search, 1000, 0) > 5);
 }
 
-static void a_long_running_trial_warns_of_its_region(void **state)
+static void a_long_running_trial_warns_of_its_region(void **)
 {
-    UNUSED(state);
     CLEANUP(search_fini) struct search search;
     search_init(&search, SPACE);
     tell(&search, (double[DIMS]){ 100, 0.2, 0 }, 1);
@@ -116,9 +112,8 @@ static void a_long_running_trial_warns_of_its_region(void **state)
     assert_true(rate(&search, 100, 1) < before - 1);
 }
 
-static void durations_matter_only_if_they_differ_and_time_is_short(void **state)
+static void durations_matter_only_if_they_differ_and_time_is_short(void **)
 {
-    UNUSED(state);
     for (int differ = 0; differ <= 1; differ++) {
         CLEANUP(search_fini) struct search search;
         search_init(&search, SPACE);
@@ -135,9 +130,8 @@ static void fidelity_init(struct search *search, const char *space)
     search->spec->space->params[0].is_fidelity = true;
 }
 
-static void levels_follow_the_trials(void **state)
+static void levels_follow_the_trials(void **)
 {
-    UNUSED(state);
     CLEANUP(search_fini) struct search search;
     fidelity_init(&search, "  epochs: {int: [2, 50]}\n  x: {float: [0, 1]}\n");
     search.request.budget_trials = 20;
@@ -154,9 +148,8 @@ static void levels_follow_the_trials(void **state)
     }
 }
 
-static void levels_follow_the_time_and_leave_enough_of_it(void **state)
+static void levels_follow_the_time_and_leave_enough_of_it(void **)
 {
-    UNUSED(state);
     CLEANUP(search_fini) struct search search;
     fidelity_init(&search, "  share: {float: [0.01, 1]}\n  x: {float: [0, 1]}\n");
     assert_true(fidelity_value(search.spec->space, 0, 0) == 0.11);
@@ -171,9 +164,8 @@ static void levels_follow_the_time_and_leave_enough_of_it(void **state)
     assert_int_equal(level_choose(&search.request, 0), 2);
 }
 
-static void a_level_without_new_points_is_skipped(void **state)
+static void a_level_without_new_points_is_skipped(void **)
 {
-    UNUSED(state);
     CLEANUP(search_fini) struct search search;
     CLEANUP(tried_fini) struct tried tried;
     fidelity_init(&search, "  epochs: {int: [1, 9]}\n  x: {int: [1, 4]}\n");

@@ -76,9 +76,8 @@ static const char *const searches[] = {
     "search: {sampler: grid}\n",
 };
 
-static void every_point_comes_once(void **state)
+static void every_point_comes_once(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *space;
         const char *forbid;
@@ -108,9 +107,8 @@ static void every_point_comes_once(void **state)
 }
 
 /* 60,000 points, 59,999 of them tried. */
-static void the_last_point_is_found(void **state)
+static void the_last_point_is_found(void **)
 {
-    UNUSED(state);
     for (size_t s = 0; s < ARRAY_LEN(searches); s++) {
         struct rig rig;
         double left[3];
@@ -126,9 +124,8 @@ static void the_last_point_is_found(void **state)
 }
 
 /* Also where chance would never come: most of the space is forbidden. */
-static void rare_allowed_points_are_found(void **state)
+static void rare_allowed_points_are_found(void **)
 {
-    UNUSED(state);
     for (size_t s = 0; s < ARRAY_LEN(searches); s++) {
         struct rig rig;
         char *AUTO_FREE more =
@@ -144,9 +141,8 @@ static void rare_allowed_points_are_found(void **state)
 }
 
 /* A trial sees only what was tried before it, so that it can be derived again. */
-static void later_trials_do_not_count(void **state)
+static void later_trials_do_not_count(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, "  a: {int: [1, 6]}\n", "search: {sampler: random}\n");
     double first[6];
@@ -165,9 +161,8 @@ static void later_trials_do_not_count(void **state)
 }
 
 /* Nothing is wrong with duplicates where nobody minds. */
-static void without_tried_points_repeat(void **state)
+static void without_tried_points_repeat(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig, "  a: {int: [1, 2]}\n", "search: {sampler: random}\n");
     rig.request.tried = NULL;
@@ -181,9 +176,8 @@ static void without_tried_points_repeat(void **state)
 
 /* Where the space cannot be gone through, the number of draws is bounded and the
  * message has the shares. */
-static void hopeless_spaces_are_said(void **state)
+static void hopeless_spaces_are_said(void **)
 {
-    UNUSED(state);
     static const char *const spaces[] = {
         "  a: {float: [0, 1]}\n  k: [x, y, z]\n",
         "  a: {int: [1, 1000000]}\n  b: {int: [1, 1000000]}\n  k: [x, y, z]\n",

@@ -12,14 +12,14 @@
 static struct study *create(const char *text)
 {
     struct study *study = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(study_create(text, STUDY_MINIMIZE, &study, &err), &err);
     return study;
 }
 
 static uint32_t ask(struct study *study)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t trial = 0;
     assert_ok(study_ask(study, &trial, &err), &err);
     return trial;
@@ -27,7 +27,7 @@ static uint32_t ask(struct study *study)
 
 static void tell(struct study *study, uint32_t trial, double value)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(study_tell(study, trial, value, &err), &err);
 }
 
@@ -44,9 +44,8 @@ static double best_of(struct study *study)
     return value;
 }
 
-static void a_bowl_has_its_bottom_soon(void **state)
+static void a_bowl_has_its_bottom_soon(void **)
 {
-    UNUSED(state);
     struct study *study = create("space:\n"
                                  "  x: {float: [-5, 5]}\n"
                                  "  y: {float: [1e-4, 1], scale: log}\n"
@@ -62,9 +61,8 @@ static void a_bowl_has_its_bottom_soon(void **state)
 }
 
 /* `deep` is the better one, but only with the right depth. */
-static void conditions_are_part_of_the_model(void **state)
+static void conditions_are_part_of_the_model(void **)
 {
-    UNUSED(state);
     struct study *study = create("space:\n"
                                  "  kind: [flat, deep, wide]\n"
                                  "  depth: {int: [1, 40], when: kind == deep}\n"
@@ -85,7 +83,7 @@ static void conditions_are_part_of_the_model(void **state)
 /* What is clearly worse than the best is stopped, with a value that says nothing. */
 static bool tell_or_stop(struct study *study, uint32_t trial, double value)
 {
-    struct err err = { 0 };
+    struct err err = {};
     if (trial < 5 || value < best_of(study) + 1) {
         tell(study, trial, value);
         return false;
@@ -94,9 +92,8 @@ static bool tell_or_stop(struct study *study, uint32_t trial, double value)
     return true;
 }
 
-static void stopped_trials_do_not_blur_the_bottom(void **state)
+static void stopped_trials_do_not_blur_the_bottom(void **)
 {
-    UNUSED(state);
     size_t stopped = 0;
     struct study *study = create("space: {x: {float: [-5, 5]}, y: {float: [-5, 5]}}\n"
                                  "search: {sampler: gp, seed: 3}\n");
@@ -119,7 +116,7 @@ static void import_trainings(struct study *study)
                                        { 0.0062, 11.76 }, { 0.373, 0.000227 },
                                        { 0.0002, 12.95 }, { 0.014, 10.34 },
                                        { 0.0012, 12.75 }, { 0.108, 1.846 } };
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < ARRAY_LEN(known) && code == ERR_OK; i++) {
         code = study_import(study, &known[i][0], known[i][1], &err);
@@ -130,7 +127,7 @@ static void import_trainings(struct study *study)
 /* What is far from the best rate falls back early. */
 static bool train_or_stop(struct study *study, uint32_t trial)
 {
-    struct err err = { 0 };
+    struct err err = {};
     double rate = study_number(study, trial, "rate");
     if (rate > 0.36 && rate < 0.7) {
         tell(study, trial, 13 * pow(1 - 2 * rate, 8));
@@ -140,9 +137,8 @@ static bool train_or_stop(struct study *study, uint32_t trial)
     return false;
 }
 
-static void a_search_does_not_insist_on_what_is_stopped(void **state)
+static void a_search_does_not_insist_on_what_is_stopped(void **)
 {
-    UNUSED(state);
     struct study *study = create("space: {rate: {float: [1e-4, 1], scale: log}}\n"
                                  "search: {sampler: gp, startup_trials: 2, seed: 3}\n");
     import_trainings(study);
@@ -157,7 +153,7 @@ static void a_search_does_not_insist_on_what_is_stopped(void **state)
 /* The more the better, but above 0.6 trials fail. */
 static bool tell_or_fail(struct study *study, uint32_t trial)
 {
-    struct err err = { 0 };
+    struct err err = {};
     double x = study_number(study, trial, "x");
     if (x <= 0.6) {
         tell(study, trial, -x);
@@ -167,9 +163,8 @@ static bool tell_or_fail(struct study *study, uint32_t trial)
     return true;
 }
 
-static void failures_keep_away(void **state)
+static void failures_keep_away(void **)
 {
-    UNUSED(state);
     struct study *study = create("space: {x: {float: [0, 1]}, y: {float: [0, 1]}}\n"
                                  "search: {sampler: gp, seed: 3}\n");
     size_t failed = 0;
@@ -183,7 +178,7 @@ static void failures_keep_away(void **state)
 
 static void tell_two(struct study *study, uint32_t trial, double first, double second)
 {
-    struct err err = { 0 };
+    struct err err = {};
     const double values[] = { first, second };
     assert_ok(study_tell_all(study, trial, values, 2, &err), &err);
 }
@@ -211,9 +206,8 @@ static double constrained_best(unsigned seed)
 }
 
 /* About seven seeds in ten come that close, and random search almost never does. */
-static void constraints_are_learned(void **state)
+static void constraints_are_learned(void **)
 {
-    UNUSED(state);
     size_t close = 0;
     for (unsigned seed = 1; seed <= 9; seed++) {
         close += constrained_best(seed) < 0.501;
@@ -222,13 +216,12 @@ static void constraints_are_learned(void **state)
 }
 
 /* Between x = 0 and x = 1 more of one is less of the other. */
-static void several_objectives_have_a_front(void **state)
+static void several_objectives_have_a_front(void **)
 {
-    UNUSED(state);
     struct study *study = create("space: {x: {float: [-2, 3]}, y: {float: [-1, 1]}}\n"
                                  "objectives: [{metric: a}, {metric: b}]\n"
                                  "search: {sampler: gp, seed: 3}\n");
-    size_t near[4] = { 0 }; /* good trials, by a quarter of the front */
+    size_t near[4] = {}; /* good trials, by a quarter of the front */
     for (size_t i = 0; i < 60; i++) {
         uint32_t trial = ask(study);
         double x = study_number(study, trial, "x");
@@ -248,7 +241,7 @@ static void several_objectives_have_a_front(void **state)
  * ones are on it, and the later ones say nothing of where it is. */
 static void import_old_front(struct study *study)
 {
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < 600 && code == ERR_OK; i++) {
         double x = (double)(i % 40) / 40;
@@ -260,9 +253,8 @@ static void import_old_front(struct study *study)
     assert_ok(code, &err);
 }
 
-static void an_old_front_is_not_forgotten(void **state)
+static void an_old_front_is_not_forgotten(void **)
 {
-    UNUSED(state);
     struct study *study = create("space: {x: {float: [0, 1]}, y: {float: [0, 1]}}\n"
                                  "objectives: [{metric: a}, {metric: b}]\n"
                                  "search: {sampler: gp, seed: 3}\n");
@@ -280,9 +272,8 @@ static void an_old_front_is_not_forgotten(void **state)
 }
 
 /* Open trials do not crowd at one place. */
-static void open_trials_keep_apart(void **state)
+static void open_trials_keep_apart(void **)
 {
-    UNUSED(state);
     struct study *study = create("space: {x: {float: [0, 1]}, y: {float: [0, 1]}}\n"
                                  "search: {sampler: gp, seed: 3}\n");
     for (size_t i = 0; i < 20; i++) {

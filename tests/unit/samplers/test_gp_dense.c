@@ -4,6 +4,7 @@
 #include "tests/lib/test.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "samplers/gp/gp.h"
 
@@ -78,9 +79,8 @@ static void results_fini(struct dense_results *results)
     mem_free(results->all.at);
 }
 
-static void variants_give_the_same_bits(void **state)
+static void variants_give_the_same_bits(void **)
 {
-    UNUSED(state);
     size_t len = 0;
     const struct dense_ops *const *variants = dense_variants(&len);
     struct dense_results plain;
@@ -98,7 +98,7 @@ static void variants_give_the_same_bits(void **state)
 /* Element of a symmetric matrix whose upper half is there. */
 static double both_ways(struct matrix m, size_t i, size_t j)
 {
-    return *element(m, i < j ? i : j, i < j ? j : i);
+    return *element(m, MIN_OF(i, j), MAX_OF(j, i));
 }
 
 /* Element of u'u. */
@@ -112,9 +112,8 @@ static double product(struct matrix u, size_t i, size_t j)
 }
 
 /* The negative square of the inverse factor, times what was factored, is -1. */
-static void inverses_are_right(void **state)
+static void inverses_are_right(void **)
 {
-    UNUSED(state);
     struct dense_results results;
     results_init(&results, dense_best());
     for (size_t i = 0; i < N; i++) {
@@ -130,9 +129,8 @@ static void inverses_are_right(void **state)
     results_fini(&results);
 }
 
-static void not_every_matrix_has_a_factor(void **state)
+static void not_every_matrix_has_a_factor(void **)
 {
-    UNUSED(state);
     struct matrix c = { mem_alloc_array(64, sizeof(double)), 8 };
     for (size_t i = 0; i < 8; i++) {
         *element(c, i, i) = i == 5 ? -1 : 1;

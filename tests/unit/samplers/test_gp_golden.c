@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "core/spec/logscale.h"
 #include "samplers/gp/gp.h"
 
@@ -36,7 +37,7 @@ static const json_t *field(const struct seen_case *c, const char *name)
 static void
 check(const struct seen_case *c, const char *what, double got, double wanted)
 {
-    double scale = fabs(wanted) > 1 ? fabs(wanted) : 1;
+    double scale = MAX_OF(fabs(wanted), 1);
     if (!(fabs(got - wanted) <= TOLERANCE * scale)) {
         fail_msg("%s: %s: %.17g, expected %.17g", c->id, what, got, wanted);
     }
@@ -132,9 +133,8 @@ static void check_likelihood(struct seen_case *c)
     fit_fini(&fit);
 }
 
-static void likelihoods_agree(void **state)
+static void likelihoods_agree(void **)
 {
-    UNUSED(state);
     for_all(check_likelihood);
 }
 
@@ -158,9 +158,8 @@ static void check_fit(struct seen_case *c)
     fit_fini(&fit);
 }
 
-static void fits_agree(void **state)
+static void fits_agree(void **)
 {
-    UNUSED(state);
     for_all(check_fit);
 }
 
@@ -212,17 +211,15 @@ static void check_model(struct seen_case *c)
     check_predictions(c, liar);
 }
 
-static void predictions_agree(void **state)
+static void predictions_agree(void **)
 {
-    UNUSED(state);
     for_all(check_model);
 }
 
 /* ---- the normal distribution ---- */
 
-static void tails_agree(void **state)
+static void tails_agree(void **)
 {
-    UNUSED(state);
     json_t *AUTO_JSON golden = json_load_file(GOLDEN "/gp.json", 0, NULL);
     const struct seen_case c = { .golden = golden, .id = "tails" };
     for (size_t i = 0; i < json_array_size(field(&c, "log_h")); i++) {

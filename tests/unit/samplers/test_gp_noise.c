@@ -34,9 +34,8 @@ static void tell(struct history *history, size_t trials, double noise)
     }
 }
 
-static void luck_is_seen_through(void **state)
+static void luck_is_seen_through(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space(SPACE, "");
     struct history history;
     struct expected_trial *AUTO_FREE expected = NULL;
@@ -62,9 +61,8 @@ static void luck_is_seen_through(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void exact_results_are_not_noisy(void **state)
+static void exact_results_are_not_noisy(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space(SPACE, "");
     static const struct {
         size_t trials;
@@ -80,9 +78,8 @@ static void exact_results_are_not_noisy(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void known_places_bring_no_news(void **state)
+static void known_places_bring_no_news(void **)
 {
-    UNUSED(state);
     static const struct {
         double deviation, noise, share;
     } cases[] = { { 1e-9, 1e-3, 1 }, { 3, 3, 0.5 }, { 1e-9, 1, 5e-19 } };

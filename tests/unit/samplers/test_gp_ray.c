@@ -36,9 +36,8 @@ static const struct gp_prediction cases[][3] = {
     { { 9, 0.05 }, { 9.5, 0.001 }, { 12, 1 } } /* all are far beyond */
 };
 
-static void the_gain_is_the_sum_of_chances(void **state)
+static void the_gain_is_the_sum_of_chances(void **)
 {
-    UNUSED(state);
     for (size_t dims = 1; dims <= 3; dims++) {
         const struct ray ray = {
             .dims = dims, .from = { -1, 0, -0.5 }, .by = { 0.5, 1, 0.8 }, .reached = 0.5
@@ -51,10 +50,9 @@ static void the_gain_is_the_sum_of_chances(void **state)
     }
 }
 
-static void alone_it_is_the_expected_improvement(void **state)
+static void alone_it_is_the_expected_improvement(void **)
 {
-    UNUSED(state);
-    const struct ray ray = { .dims = 1, .from = { 0 }, .by = { 1 }, .reached = 2 };
+    const struct ray ray = { .dims = 1, .from = {}, .by = { 1 }, .reached = 2 };
     for (int half = -120; half < 20; half += 7) {
         double mean = 0.5 * half;
         const struct gp_prediction expected = { mean, 1.5 };
@@ -66,9 +64,8 @@ static void alone_it_is_the_expected_improvement(void **state)
     }
 }
 
-static void slopes_are_derivatives(void **state)
+static void slopes_are_derivatives(void **)
 {
-    UNUSED(state);
     const double by = 1e-4;
     const struct ray ray = {
         .dims = 3, .from = { -1, 0, -0.5 }, .by = { 0.5, 1, 0.8 }, .reached = 0.5

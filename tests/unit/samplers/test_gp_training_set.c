@@ -29,9 +29,8 @@ static void fill(struct history *history)
     }
 }
 
-static void only_whole_trials_have_results(void **state)
+static void only_whole_trials_have_results(void **)
 {
-    UNUSED(state);
     static const enum row_outcome expected[] = { ROW_RESULT, ROW_STOPPED, ROW_RESULT,
                                                  ROW_NONE,   ROW_NONE,    ROW_NONE,
                                                  ROW_RESULT };
@@ -45,9 +44,8 @@ static void only_whole_trials_have_results(void **state)
     history_fini(&history);
 }
 
-static void the_best_of_them_is_worth_most(void **state)
+static void the_best_of_them_is_worth_most(void **)
 {
-    UNUSED(state);
     struct history history;
     struct training_set training;
     fill(&history);

@@ -70,8 +70,8 @@ static void run_grid(const struct sweep_spec *spec, struct map_str *points)
 static void check_grid(const char *space, const char *more, size_t cells)
 {
     struct sweep_spec *spec = spec_rig_space(space, more);
-    struct map_str naive = { 0 };
-    struct map_str found = { 0 };
+    struct map_str naive = {};
+    struct map_str found = {};
     size_t at = 0;
     size_t at_naive = 0;
     const char *point = NULL;
@@ -90,9 +90,8 @@ static void check_grid(const char *space, const char *more, size_t cells)
     sweep_spec_destroy(spec);
 }
 
-static void every_point_once(void **state)
+static void every_point_once(void **)
 {
-    UNUSED(state);
     check_grid("  a: [x, y, z]\n  b: {int: [1, 4]}\n", GRID, 12);
     check_grid("  a: {float: [0, 1], step: 0.25}\n  b: {float: [1, 100], scale: log, "
                "grid: 3}\n  c: {int: [0, 10], step: 5}\n",
@@ -112,9 +111,8 @@ static void every_point_once(void **state)
                GRID "forbid: [b <= 3]\n", 1);
 }
 
-static void last_parameter_is_fastest(void **state)
+static void last_parameter_is_fastest(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space("  a: [x, y]\n  b: {int: [1, 3]}\n", GRID);
     struct suggest_request request = { .space = spec->space };
     for (uint64_t cell = 0; cell < 6; cell++) {
@@ -127,9 +125,8 @@ static void last_parameter_is_fastest(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void large_grids_are_not_walked(void **state)
+static void large_grids_are_not_walked(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space("  a: {int: [1, 1000000]}\n  b: {int: [1, "
                                              "1000000]}\n",
                                              GRID "forbid: [a == 7]\n");
@@ -137,15 +134,14 @@ static void large_grids_are_not_walked(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void infinite_spaces_are_refused(void **state)
+static void infinite_spaces_are_refused(void **)
 {
-    UNUSED(state);
     static const char *const spaces[][2] = {
         { "  a: {float: [0, 1]}\n", "'a' is continuous" },
         { "  a: {int: [0, 9e15]}\n  b: {int: [0, 9e15]}\n", "more than 2^64" },
     };
     for (size_t i = 0; i < ARRAY_LEN(spaces); i++) {
-        struct err err = { 0 };
+        struct err err = {};
         const char *msg = spec_rig_space_error(spaces[i][0], GRID, &err);
         assert_non_null(strstr(msg, spaces[i][1]));
     }

@@ -53,12 +53,13 @@ struct search {
 static struct suggest_request
 request_of(const struct search *search, const struct history *history, size_t rows)
 {
-    return (struct suggest_request){ .space = search->spec->space,
-                                     .seed = search->seed,
-                                     .trial = (uint32_t)rows,
-                                     .history = history,
-                                     .history_len = rows,
-                                     .failures_teach = true };
+    return (struct suggest_request){
+        .space = search->spec->space,
+        .seed = search->seed,
+        .trial = (uint32_t)rows,
+        .history = history,
+        .history_len = rows,
+    };
 }
 
 static void search_run(struct search *search,
@@ -92,9 +93,8 @@ static void search_fini(struct search *search)
     sweep_spec_destroy(search->spec);
 }
 
-static void conditions_match_the_program(void **state)
+static void conditions_match_the_program(void **)
 {
-    UNUSED(state);
     struct search search;
     struct evidence evidence;
     search_run(&search, &sampler_random, 60, 1);
@@ -118,9 +118,8 @@ static void conditions_match_the_program(void **state)
 }
 
 /* What `replay --check` relies on: caches change no suggestion. */
-static void suggestions_follow_from_the_rows(void **state)
+static void suggestions_follow_from_the_rows(void **)
 {
-    UNUSED(state);
     const struct sampler_ops *all[] = { &sampler_auto, &sampler_tpe, &sampler_gp,
                                         &sampler_cma };
     for (size_t k = 0; k < ARRAY_LEN(all); k++) {
@@ -147,9 +146,8 @@ static void suggestions_follow_from_the_rows(void **state)
     }
 }
 
-static void auto_tunes_a_family_that_looks_poor(void **state)
+static void auto_tunes_a_family_that_looks_poor(void **)
 {
-    UNUSED(state);
     for (uint64_t seed = 1; seed <= 5; seed++) {
         struct search search;
         size_t pruned = 0;

@@ -12,7 +12,7 @@
 static void
 next(const struct sweep_spec *spec, struct suggest_request *request, double *x)
 {
-    struct err err = { 0 };
+    struct err err = {};
     request->space = spec->space;
     request->options = spec->sampler_options;
     request->seed = spec->seed;
@@ -55,17 +55,15 @@ static void check_even(const char *search)
     sweep_spec_destroy(spec);
 }
 
-static void values_are_met_equally_often(void **state)
+static void values_are_met_equally_often(void **)
 {
-    UNUSED(state);
     check_even("search: {sampler: qmc}\n");
     check_even("search: {sampler: qmc, seed: 5}\n");
     check_even("search: {sampler: qmc, sequence: halton}\n");
 }
 
-static void seeds_and_scrambling(void **state)
+static void seeds_and_scrambling(void **)
 {
-    UNUSED(state);
     static const char *const searches[] = {
         "search: {sampler: qmc, seed: 1}\n",
         "search: {sampler: qmc, seed: 2}\n",
@@ -94,9 +92,8 @@ static void seeds_and_scrambling(void **state)
 }
 
 /* Forbidden points are passed over, and the cursor remembers. */
-static void forbidden_indexes_are_skipped(void **state)
+static void forbidden_indexes_are_skipped(void **)
 {
-    UNUSED(state);
     struct sweep_spec *all = spec_rig_space("  a: {float: [0, 1]}\n  b: [x, y]\n",
                                             "search: {sampler: qmc, seed: 3}\n");
     struct sweep_spec *some =
@@ -119,16 +116,15 @@ static void forbidden_indexes_are_skipped(void **state)
 }
 
 /* A parameter keeps its dimension where others are inactive. */
-static void inactive_parameters_are_pruned(void **state)
+static void inactive_parameters_are_pruned(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         spec_rig_space("  k: [u, v]\n  a: {float: [0, 1], when: k == u}\n"
                        "  b: {float: [0, 1]}\n",
                        "search: {sampler: qmc}\n");
     struct suggest_request request = { .trial = 0 };
     size_t active = 0;
-    size_t low[2] = { 0 };
+    size_t low[2] = {};
     for (size_t trial = 0; trial < 128; trial++) {
         double x[3];
         next(spec, &request, x);

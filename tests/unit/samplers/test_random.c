@@ -25,13 +25,12 @@ static void suggest(const struct sweep_spec *spec, uint32_t trial, double *x)
                                              .seed = spec->seed,
                                              .trial = trial };
     uint64_t cursor = 99;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(spec->sampler->suggest(&request, x, &cursor, &err), &err);
 }
 
-static void other_parameters_change_nothing(void **state)
+static void other_parameters_change_nothing(void **)
 {
-    UNUSED(state);
     struct sweep_spec *one = random_space("  a: {float: [0, 1]}\n  b: [x, y, z]\n", "");
     struct sweep_spec *more = random_space("  c: {int: [1, 100]}\n  b: [x, y, z]\n"
                                            "  d: {float: [1, 9], scale: log}\n"
@@ -50,9 +49,8 @@ static void other_parameters_change_nothing(void **state)
 }
 
 /* Shares of n draws in the quarters of the parameter's scale stay within 5 sigma. */
-static void values_are_spread_evenly(void **state)
+static void values_are_spread_evenly(void **)
 {
-    UNUSED(state);
     enum {
         DRAWS = 4000
     };
@@ -81,9 +79,8 @@ static void values_are_spread_evenly(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void log_ints_favour_small_values(void **state)
+static void log_ints_favour_small_values(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = random_space("  i: {int: [1, 1000], scale: log}\n", "");
     size_t below = 0;
     bool lowest = false;
@@ -100,9 +97,8 @@ static void log_ints_favour_small_values(void **state)
 }
 
 /* Every machine and every later version must draw these. */
-static void draws_are_pinned(void **state)
+static void draws_are_pinned(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = random_space("  f: {float: [0, 1]}\n"
                                            "  l: {float: [1e-3, 1e3], scale: log}\n"
                                            "  i: {int: [0, 1000000]}\n",
@@ -115,9 +111,8 @@ static void draws_are_pinned(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void rare_points_are_found(void **state)
+static void rare_points_are_found(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec =
         random_space("  i: {int: [1, 500]}\n", "forbid: [i != 123]\n");
     double x = 0;
@@ -126,14 +121,13 @@ static void rare_points_are_found(void **state)
     sweep_spec_destroy(spec);
 }
 
-static void impossible_spaces_are_said(void **state)
+static void impossible_spaces_are_said(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = random_space("  i: {int: [1, 5]}\n", "forbid: [i > 0]\n");
     const struct suggest_request request = { .space = spec->space };
     uint64_t cursor = 0;
     double x = 0;
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(spec->sampler->suggest(&request, &x, &cursor, &err), ERR_INVALID);
     assert_non_null(strstr(err.msg, "100%"));
     sweep_spec_destroy(spec);

@@ -50,9 +50,9 @@ suggested(const struct space *space, uint32_t trial, const double *points, size_
     const struct suggest_request request = { .space = space,
                                              .seed = 3,
                                              .trial = trial };
-    double x[16] = { 0 };
+    double x[16] = {};
     size_t size = space->len * sizeof *x;
-    struct err err = { 0 };
+    struct err err = {};
     size_t at = 0;
     assert_ok(fresh_point(&request, RNG_SUGGEST, x, &err), &err);
     while (at < len && memcmp(points + at * space->len, x, size) != 0) {
@@ -80,9 +80,8 @@ static double unevenness(const struct space *space)
     return (sum - freedom) / sqrt(2 * freedom);
 }
 
-static void points_are_equally_likely(void **state)
+static void points_are_equally_likely(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *params, *more;
     } cases[] = {
@@ -120,9 +119,8 @@ static void points_are_equally_likely(void **state)
 }
 
 /* Going through a space passes over nothing, wherever it begins. */
-static void cells_are_all_met(void **state)
+static void cells_are_all_met(void **)
 {
-    UNUSED(state);
     static const char params[] = "  a: {int: [0, 6]}\n  b: {int: [0, 5]}\n"
                                  "  c: {float: [0, 3], step: 0.5}\n"
                                  "  d: {int: [1, 4], when: a > 2}\n"
@@ -163,9 +161,8 @@ static void cells_are_all_met(void **state)
     }
 }
 
-static void points_are_counted(void **state)
+static void points_are_counted(void **)
 {
-    UNUSED(state);
     uint64_t points = 0;
     struct sweep_spec *spec = read_space(
         "  a: {int: [1, 100]}\n  b: {int: [1, a]}\n  c: {int: [1, b]}\n", "");
@@ -185,9 +182,8 @@ static void points_are_counted(void **state)
 
 /* Counting gives what going through the space does, and comes to an end where that
  * would not. */
-static void counts_are_exact(void **state)
+static void counts_are_exact(void **)
 {
-    UNUSED(state);
     static const char *const relations[] = {
         "order: [a, b, c, d]",
         "sum: {of: [a, b, c, d], is: 9}",
@@ -221,7 +217,7 @@ static void counts_are_exact(void **state)
 static void
 suggest_next(const struct sweep_spec *spec, struct suggest_request *request, double *x)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(spec->sampler->suggest(request, x, &request->cursor, &err), &err);
     assert_false(space_is_forbidden(spec->space, x));
 }
@@ -248,9 +244,8 @@ static void reach_budget(const struct sweep_spec *spec, uint64_t seed)
 }
 
 /* Seven ordered floats, and seven shares that add up to one. */
-static void every_seed_reaches_its_budget(void **state)
+static void every_seed_reaches_its_budget(void **)
 {
-    UNUSED(state);
     static const char *const samplers[] = { "random", "qmc", "tpe", "cmaes", "auto" };
     static const char *const relations[] = {
         "order: [a, b, c, d, e, f, g]", "sum: {of: [a, b, c, d, e, f, g], is: 1}"

@@ -29,9 +29,8 @@ static void check_net(uint32_t first, uint32_t m, bool scramble)
     }
 }
 
-static void first_two_dimensions_are_nets(void **state)
+static void first_two_dimensions_are_nets(void **)
 {
-    UNUSED(state);
     for (uint32_t m = 0; m <= 9; m++) {
         for (uint32_t block = 0; block < 3; block++) {
             check_net(block << m, m, false);
@@ -51,9 +50,8 @@ static void check_strata(const double *x, uint32_t points)
     }
 }
 
-static void every_dimension_is_stratified(void **state)
+static void every_dimension_is_stratified(void **)
 {
-    UNUSED(state);
     double x[1024];
     for (uint32_t dim = 0; dim < SOBOL_DIMS; dim++) {
         for (uint32_t k = 0; k < 256; k++) {
@@ -74,11 +72,10 @@ static void every_dimension_is_stratified(void **state)
     }
 }
 
-static void halton_pairs_are_stratified(void **state)
+static void halton_pairs_are_stratified(void **)
 {
-    UNUSED(state);
     for (uint32_t scramble = 0; scramble < 2; scramble++) {
-        uint8_t seen[36] = { 0 };
+        uint8_t seen[36] = {};
         for (uint32_t k = 0; k < 36; k++) {
             double x = halton_at(k, 2, scramble == 1, 1);
             double y = halton_at(k, 3, scramble == 1, 2);
@@ -100,9 +97,8 @@ static double correlation(const double *x, const double *y, uint32_t points)
 
 /* Neighbouring dimensions do not move together, also far out, where unscrambled
  * sequences do. */
-static void neighbours_are_independent(void **state)
+static void neighbours_are_independent(void **)
 {
-    UNUSED(state);
     enum {
         POINTS = 512
     };
@@ -164,18 +160,16 @@ static double error_of(int which)
     return sqrt(squares / SEEDS);
 }
 
-static void integrals_are_better_than_random(void **state)
+static void integrals_are_better_than_random(void **)
 {
-    UNUSED(state);
     double random = error_of(0);
     assert_true(error_of(1) < random / 8);
     assert_true(error_of(2) < random / 4);
 }
 
 /* Every machine and every later version must give these. */
-static void bits_are_pinned(void **state)
+static void bits_are_pinned(void **)
 {
-    UNUSED(state);
     uint64_t sum = 0;
     for (uint32_t dim = 0; dim < SOBOL_DIMS; dim++) {
         const double x[] = { sobol_at(1000003, dim, false, 0),

@@ -13,14 +13,14 @@
 static struct study *create(const char *text, enum study_goal goal)
 {
     struct study *study = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(study_create(text, goal, &study, &err), &err);
     return study;
 }
 
 static uint32_t ask(struct study *study)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t trial = UINT32_MAX;
     assert_ok(study_ask(study, &trial, &err), &err);
     return trial;
@@ -39,9 +39,8 @@ static const char mixed[] = "space:\n"
                             "  - {lr: 0.1, layers: 3, opt: sgd, batch: 64, bias: "
                             "false, momentum: 0.25}\n";
 
-static void values_come_with_their_types(void **state)
+static void values_come_with_their_types(void **)
 {
-    UNUSED(state);
     struct study *study = create(mixed, STUDY_MINIMIZE);
     assert_int_equal(study_params(study), 6);
     assert_true(study_has(study, "lr"));
@@ -71,11 +70,10 @@ static void values_come_with_their_types(void **state)
     study_destroy(study);
 }
 
-static void trials_end_once(void **state)
+static void trials_end_once(void **)
 {
-    UNUSED(state);
     struct study *study = create("space: {a: {float: [0, 1]}}", STUDY_MAXIMIZE);
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t best = 99;
     double value = -1;
     assert_code(study_tell(study, 0, 1.0, &err), ERR_NOTFOUND);
@@ -101,9 +99,8 @@ static void trials_end_once(void **state)
     study_destroy(study);
 }
 
-static void the_guess_comes_first(void **state)
+static void the_guess_comes_first(void **)
 {
-    UNUSED(state);
     struct study *study = create(
         "space: {a: {int: [1, 99], guess: 7}}\nenqueue: [{a: 3}]", STUDY_MINIMIZE);
     assert_int_equal(study_int(study, ask(study), "a", -1), 7);
@@ -111,12 +108,11 @@ static void the_guess_comes_first(void **state)
     study_destroy(study);
 }
 
-static void a_finite_space_ends(void **state)
+static void a_finite_space_ends(void **)
 {
-    UNUSED(state);
     struct study *study =
         create("space: {a: [x, y, z]}\nenqueue: [{a: y}]", STUDY_MINIMIZE);
-    struct err err = { 0 };
+    struct err err = {};
     double value = 0;
     uint32_t trial = 0;
     bool seen[3] = { false };
@@ -140,9 +136,8 @@ static void a_finite_space_ends(void **state)
     study_destroy(study);
 }
 
-static void imports_are_checked(void **state)
+static void imports_are_checked(void **)
 {
-    UNUSED(state);
     struct study *study = create("space:\n"
                                  "  k: [u, v]\n"
                                  "  a: {int: [1, 3], when: k == u}\n"
@@ -152,7 +147,7 @@ static void imports_are_checked(void **state)
         { 2, 1 }, { -1, 1 },          { 0.5, 1 },         { 0, 4 },        { 0, 1.5 },
         { 1, 1 }, { (double)NAN, 1 }, { 0, (double)NAN }, { HUGE_VAL, 1 },
     };
-    struct err err = { 0 };
+    struct err err = {};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
         assert_code(study_import(study, bad[i], 1.0, &err), ERR_INVALID);
         assert_true(strlen(err.msg) > 5);
@@ -172,9 +167,8 @@ static void imports_are_checked(void **state)
     study_destroy(study);
 }
 
-static void bad_texts_are_refused(void **state)
+static void bad_texts_are_refused(void **)
 {
-    UNUSED(state);
     static const char *const texts[][2] = {
         { "", "study" },
         { "7", "study:1:1" },
@@ -190,7 +184,7 @@ static void bad_texts_are_refused(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         struct study *study = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         assert_int_not_equal(study_create(texts[i][0], STUDY_MINIMIZE, &study, &err),
                              ERR_OK);
         assert_null(study);
@@ -200,14 +194,13 @@ static void bad_texts_are_refused(void **state)
 }
 
 /* The same calls give the same bits, whatever other studies do in between. */
-static void studies_repeat(void **state)
+static void studies_repeat(void **)
 {
-    UNUSED(state);
     static const char text[] = "space: {a: {float: [0, 1]}, b: {int: [1, 9]}}\n"
                                "search: {sampler: qmc, seed: 3}\n";
     struct study *one = create(text, STUDY_MINIMIZE);
     struct study *two = create(text, STUDY_MINIMIZE);
-    struct err err = { 0 };
+    struct err err = {};
     for (uint32_t i = 0; i < 40; i++) {
         ask(one);
         assert_ok(study_tell(one, i, (double)i, &err), &err);
@@ -232,23 +225,22 @@ static const char several[] =
 static void tell_all(struct study *study, double error, double speed, double size)
 {
     const double values[] = { error, speed, size };
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(study_tell_all(study, ask(study), values, 3, &err), &err);
 }
 
 static void check_front(const struct study *study, const uint32_t *wanted, size_t len)
 {
-    uint32_t front[8] = { 0 };
+    uint32_t front[8] = {};
     assert_int_equal(study_front(study, front, ARRAY_LEN(front)), len);
     assert_memory_equal(front, wanted, len * sizeof *front);
 }
 
-static void several_results_have_a_front(void **state)
+static void several_results_have_a_front(void **)
 {
-    UNUSED(state);
     const double nan = (double)NAN;
     struct study *study = create(several, STUDY_MINIMIZE);
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t best = 99;
     double value = 0;
     assert_int_equal(study_results(study), 3);
@@ -281,11 +273,10 @@ static void several_results_have_a_front(void **state)
     study_destroy(study);
 }
 
-static void imports_have_all_results(void **state)
+static void imports_have_all_results(void **)
 {
-    UNUSED(state);
     struct study *study = create(several, STUDY_MINIMIZE);
-    struct err err = { 0 };
+    struct err err = {};
     const double point[] = { 0.5, 0.5 };
     const double values[] = { 1, 2, (double)NAN };
     const double unknown[] = { 1, (double)NAN, 1 };
@@ -297,13 +288,12 @@ static void imports_have_all_results(void **state)
 }
 
 /* With a goal of its own, the text decides, not the call. */
-static void one_objective_may_have_a_name(void **state)
+static void one_objective_may_have_a_name(void **)
 {
-    UNUSED(state);
     struct study *study =
         create("space: {a: {float: [0, 1]}}\nobjective: {metric: acc, goal: max}",
                STUDY_MINIMIZE);
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t best = 0;
     double value = 0;
     assert_string_equal(study_result_name(study, 0), "acc");
@@ -315,13 +305,12 @@ static void one_objective_may_have_a_name(void **state)
 }
 
 /* Nothing tells how far away the ball is, which fills a fourteenth of the space. */
-static void the_little_that_is_allowed_is_found(void **state)
+static void the_little_that_is_allowed_is_found(void **)
 {
-    UNUSED(state);
     for (int seed = 1; seed <= 4; seed++) {
         char text[256];
         size_t allowed = 0;
-        struct err err = { 0 };
+        struct err err = {};
         (void)snprintf(text, sizeof text,
                        "space: {a: {float: [0, 1]}, b: {float: [0, 1]}, "
                        "c: {float: [0, 1]}, d: {float: [0, 1]}}\n"

@@ -107,7 +107,7 @@ static const struct kind kinds[] = {
 /* One trial; true when it failed. */
 static bool fails(const struct kind *kind, struct study *study)
 {
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t trial = 0;
     assert_ok(study_ask(study, &trial, &err), &err);
     double value = kind->value(study, trial);
@@ -120,7 +120,7 @@ static void search(const struct kind *kind, int seed)
     char *AUTO_FREE text =
         mem_printf("space: {%s}\nsearch: {seed: %d}\n", kind->space, seed);
     struct study *study = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(study_create(text, kind->goal, &study, &err), &err);
     uint32_t failed = 0;
     for (size_t i = 0; i < TRIALS; i++) {
@@ -136,9 +136,8 @@ static void search(const struct kind *kind, int seed)
     study_destroy(study);
 }
 
-static void failing_regions_are_left(void **state)
+static void failing_regions_are_left(void **)
 {
-    UNUSED(state);
     for (size_t k = 0; k < ARRAY_LEN(kinds); k++) {
         for (int seed = 0; seed < SEEDS; seed++) {
             search(&kinds[k], seed);
@@ -182,28 +181,23 @@ static size_t nodes_after(size_t trials, bool (*at)(const double *x, uint32_t tr
     return nodes;
 }
 
-static bool large_fail(const double *x, uint32_t trial)
+static bool large_fail(const double *x, uint32_t)
 {
-    UNUSED(trial);
     return x[0] > 0.6;
 }
 
-static bool some_fail(const double *x, uint32_t trial)
+static bool some_fail(const double *, uint32_t trial)
 {
-    UNUSED(x);
     return trial % 5 == 2;
 }
 
-static bool none_fails(const double *x, uint32_t trial)
+static bool none_fails(const double *, uint32_t)
 {
-    UNUSED(x);
-    UNUSED(trial);
     return false;
 }
 
-static void only_differences_cut(void **state)
+static void only_differences_cut(void **)
 {
-    UNUSED(state);
     assert_int_equal(nodes_after(300, large_fail), 3);
     assert_int_equal(nodes_after(3000, large_fail), 3);
     assert_int_equal(nodes_after(300, some_fail), 1);
@@ -214,8 +208,7 @@ static void only_differences_cut(void **state)
 /* ---- older sweeps ---- */
 
 /* What is suggested after 60 trials, of which those beyond 0.6 ended in that state. */
-static void
-suggest_after(enum trial_state state, bool failures_teach, double x_out[static 2])
+static void suggest_after(enum trial_state state, double x_out[static 2])
 {
     struct tpe_rig rig;
     tpe_rig_init(&rig, "  x: {float: [0, 1]}\n  y: {float: [0, 1]}\n", "");
@@ -230,25 +223,18 @@ suggest_after(enum trial_state state, bool failures_teach, double x_out[static 2
     }
     rig.asked = 61;
     struct suggest_request request = tpe_rig_request(&rig);
-    request.failures_teach = failures_teach;
     uint64_t cursor = 0;
     assert_code(sampler_tpe.suggest(&request, x_out, &cursor, NULL), ERR_OK);
     tpe_rig_fini(&rig);
 }
 
-/* Where failures teach nothing, a failed trial is as good as a cancelled one. */
-static void older_sweeps_ignore_failures(void **state)
+static void cancelled_trials_are_no_failures(void **)
 {
-    UNUSED(state);
-    double old[2];
-    double x[2];
-    suggest_after(TRIAL_CANCELLED, false, old);
-    suggest_after(TRIAL_FAILED, false, x);
-    assert_true(x[0] == old[0] && x[1] == old[1]);
-    suggest_after(TRIAL_CANCELLED, true, x);
-    assert_true(x[0] == old[0] && x[1] == old[1]);
-    suggest_after(TRIAL_FAILED, true, x);
-    assert_true(x[0] != old[0]);
+    double cancelled[2];
+    double failed[2];
+    suggest_after(TRIAL_CANCELLED, cancelled);
+    suggest_after(TRIAL_FAILED, failed);
+    assert_true(cancelled[0] != failed[0]);
 }
 
 int main(void)
@@ -256,7 +242,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(failing_regions_are_left),
         TEST(only_differences_cut),
-        TEST(older_sweeps_ignore_failures),
+        TEST(cancelled_trials_are_no_failures),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/strbuf.h"
 #include "core/history.h"
 #include "core/spec/logscale.h"
@@ -81,7 +82,7 @@ static double log_range(const struct axis *axis)
 
 static void check_relative(double got, double wanted, const char *id)
 {
-    double scale = fabs(wanted) > 1 ? fabs(wanted) : 1;
+    double scale = MAX_OF(fabs(wanted), 1);
     if (!(fabs(got - wanted) <= TOLERANCE * scale)) {
         fail_msg("%s: %.17g, expected %.17g", id, got, wanted);
     }
@@ -204,9 +205,8 @@ static void check_case(const json_t *golden, const struct score_ops *ops)
     sweep_spec_destroy(spec);
 }
 
-static void agrees_with_optuna(void **state)
+static void agrees_with_optuna(void **)
 {
-    UNUSED(state);
     json_error_t error;
     json_t *cases = json_load_file(GOLDEN "/tpe.json", 0, &error);
     assert_non_null(cases);

@@ -4,6 +4,7 @@
 #include "tests/lib/test.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "core/spec/logscale.h"
 #include "samplers/tpe/score.h"
@@ -114,9 +115,8 @@ static uint64_t bits_of(const struct score_ops *ops)
     return gauss_bits(ops, hash);
 }
 
-static void variants_give_the_same_bits(void **state)
+static void variants_give_the_same_bits(void **)
 {
-    UNUSED(state);
     size_t len = 0;
     const struct score_ops *const *all = score_variants(&len);
     assert_true(len > 0);
@@ -127,23 +127,21 @@ static void variants_give_the_same_bits(void **state)
     }
 }
 
-static void logarithms_are_right(void **state)
+static void logarithms_are_right(void **)
 {
-    UNUSED(state);
     double x[LEN];
     double out[LEN];
     positive(x);
     score_best()->log(LEN, x, out);
     for (size_t i = 0; i < LEN; i++) {
-        double wanted = log(x[i] < 2.3e-308 ? 2.3e-308 : x[i]);
+        double wanted = log(MAX_OF(2.3e-308, x[i]));
         assert_near(out[i], wanted, 4e-16 * fabs(wanted) + 1e-18);
     }
     assert_true(out[0] == 0);
 }
 
-static void normal_shares_are_right(void **state)
+static void normal_shares_are_right(void **)
 {
-    UNUSED(state);
     double x[LEN];
     double out[LEN];
     for (size_t i = 0; i < LEN; i++) {
@@ -163,12 +161,12 @@ static double simpson_log_mass(double low, double high)
     enum {
         PARTS = 8000
     };
-    double near = low > 0 ? low : (high < 0 ? high : 0);
+    double near = low > 0 ? low : (MIN_OF(high, 0));
     double top = -0.5 * near * near;
     /* Beyond this the integrand is nothing beside its top. */
     double reach = 60 / (6 + fabs(near));
-    double from = low < near - reach ? near - reach : low;
-    double to = high > near + reach ? near + reach : high;
+    double from = MAX_OF(near - reach, low);
+    double to = MIN_OF(near + reach, high);
     double step = (to - from) / PARTS;
     double sum = 0;
     for (size_t i = 0; i <= PARTS; i++) {
@@ -179,9 +177,8 @@ static double simpson_log_mass(double low, double high)
     return top + log(sum * step / 3) - 0.91893853320467274178;
 }
 
-static void masses_are_right(void **state)
+static void masses_are_right(void **)
 {
-    UNUSED(state);
     double low[LEN];
     double high[LEN];
     double out[LEN];
@@ -196,9 +193,8 @@ static void masses_are_right(void **state)
     assert_near(out[2] / (-0.5 * 8e7 * 8e7), 1, 1e-12);
 }
 
-static void sums_do_not_overflow(void **state)
+static void sums_do_not_overflow(void **)
 {
-    UNUSED(state);
     double v[SCORE_LANES] = {
         -1e5, -HUGE_VAL, -1e5, -2e5, -HUGE_VAL, -1e5, -1e9, -1e5
     };

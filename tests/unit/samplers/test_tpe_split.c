@@ -51,9 +51,8 @@ check_split(const struct end *ends, size_t len, double gamma, const char *below)
 }
 
 /* "row.rank " of the good ones. */
-static void the_best_are_below(void **state)
+static void the_best_are_below(void **)
 {
-    UNUSED(state);
     const double nan = (double)NAN;
     const struct end ends[] = {
         { TRIAL_FINISHED, 3, 9 },         { TRIAL_FAILED, 0, 0 },
@@ -74,9 +73,8 @@ static void the_best_are_below(void **state)
     check_split(ends + 8, 6, 0.5, "2.1 3.2 5.0 ");
 }
 
-static void few_are_below(void **state)
+static void few_are_below(void **)
 {
-    UNUSED(state);
     struct end ends[300];
     for (size_t i = 0; i < ARRAY_LEN(ends); i++) {
         ends[i] = (struct end){ TRIAL_FINISHED, 1, 1 };
@@ -112,7 +110,7 @@ static const json_t *at(const json_t *object, const char *key, size_t i)
 /* Adds trial i, as the file has it. */
 static void add_golden(struct history *history, const json_t *golden, size_t i)
 {
-    double x[16] = { 0 };
+    double x[16] = {};
     double loss = 0;
     for (size_t k = 0; k <= history->more.objectives; k++) {
         double value = json_number_value(json_array_get(at(golden, "values", i), k));
@@ -129,9 +127,8 @@ static void add_golden(struct history *history, const json_t *golden, size_t i)
                 x);
 }
 
-static void good_fronts_are_those_of_optuna(void **state)
+static void good_fronts_are_those_of_optuna(void **)
 {
-    UNUSED(state);
     json_error_t error;
     json_t *all = json_load_file(GOLDEN "/fronts.json", 0, &error);
     assert_non_null(all);
@@ -241,9 +238,8 @@ static void check_widths(const double *z, size_t n, size_t finer)
     }
 }
 
-static void widths_are_gaps(void **state)
+static void widths_are_gaps(void **)
 {
-    UNUSED(state);
     static const size_t lens[] = { 0, 1, 2, 3, 10, 33, 98, 99, 500, 2000 };
     double z[2000];
     for (size_t kind = 0; kind < 6; kind++) {

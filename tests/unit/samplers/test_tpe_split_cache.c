@@ -57,9 +57,8 @@ static void add_random(struct history *history, struct rng *rng, uint32_t again)
     history_add(history, row, &x);
 }
 
-static void follows_every_row(void **state)
+static void follows_every_row(void **)
 {
-    UNUSED(state);
     static const double gammas[] = { 0.001, 0.1, 0.5 };
     for (uint64_t seed = 0; seed < 12; seed++) {
         struct rng rng = rng_stream(seed, 0, str_from(""), RNG_TEST);
@@ -79,17 +78,15 @@ static void follows_every_row(void **state)
     }
 }
 
-static void nothing_is_known(void **state)
+static void nothing_is_known(void **)
 {
-    UNUSED(state);
     const struct split *split = split_cache_get(NULL, 0, 0.1);
     assert_int_equal(split->below_len + split->above_len + split->failed_len, 0);
 }
 
 /* Which parameters are active together, told after any number of rows. */
-static void activity_tells_parameters_apart(void **state)
+static void activity_tells_parameters_apart(void **)
 {
-    UNUSED(state);
     const double nan = (double)NAN;
     const double rows[][4] = { { 1, nan, 1, nan },
                                { 1, 5, 1, 5 },

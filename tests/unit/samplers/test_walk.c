@@ -51,7 +51,7 @@ static void take_both(const struct space *space, uint32_t trial, struct sums sum
     const struct suggest_request request = { .space = space,
                                              .seed = 5,
                                              .trial = trial };
-    struct err err = { 0 };
+    struct err err = {};
     double x[DIMS_MAX];
     assert_ok(fresh_point(&request, RNG_SUGGEST, x, &err), &err);
     add(&sums[0], space, x);
@@ -73,9 +73,8 @@ static void expect_alike(const struct sums sums[2], const char *forbid)
 }
 
 /* Where both work, they give the same distribution. */
-static void walks_are_like_draws(void **state)
+static void walks_are_like_draws(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *space, *forbid;
     } cases[] = {
@@ -93,7 +92,7 @@ static void walks_are_like_draws(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_FREE char *more = mem_printf("forbid: [%s]\n", cases[i].forbid);
         struct sweep_spec *spec = spec_rig_space(cases[i].space, more);
-        struct sums sums[2] = { 0 };
+        struct sums sums[2] = {};
         for (uint32_t trial = 0; trial < POINTS; trial++) {
             take_both(spec->space, trial, sums);
         }
@@ -104,7 +103,7 @@ static void walks_are_like_draws(void **state)
 
 static void expect_point(const struct sweep_spec *spec, struct suggest_request *request)
 {
-    struct err err = { 0 };
+    struct err err = {};
     double x[DIMS_MAX];
     assert_ok(spec->sampler->suggest(request, x, &request->cursor, &err), &err);
     assert_false(space_is_forbidden(spec->space, x));
@@ -125,9 +124,8 @@ static void expect_points(const char *params, const char *forbid, const char *sa
 }
 
 /* One in 5,040 points and fewer. */
-static void little_is_found(void **state)
+static void little_is_found(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *space, *forbid;
     } cases[] = {
@@ -150,9 +148,8 @@ static void little_is_found(void **state)
 }
 
 /* What is asked for is as near as swapping makes it; the rest stays. */
-static void repairs_change_little(void **state)
+static void repairs_change_little(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space(
         FLOAT("a") FLOAT("b") FLOAT("c") FLOAT("d"), "forbid: [a > b, b > c]\n");
     const struct suggest_request request = { .space = spec->space };
@@ -163,18 +160,15 @@ static void repairs_change_little(void **state)
     sweep_spec_destroy(spec);
 }
 
-/* A sweep that began before keeps to draws. */
-static void old_sweeps_only_draw(void **state)
+static void a_tiny_region_is_reached(void **)
 {
-    UNUSED(state);
     struct sweep_spec *spec = spec_rig_space(
         FLOAT("a") FLOAT("b"), "forbid: [a + b > 1e-6]\nsearch: {sampler: random}\n");
     const struct suggest_request request = { .space = spec->space };
-    struct err err = { 0 };
+    struct err err = {};
     double x[2];
     assert_ok(fresh_point(&request, RNG_SUGGEST, x, &err), &err);
-    spec->space->old_rules = true;
-    assert_code(fresh_point(&request, RNG_SUGGEST, x, &err), ERR_INVALID);
+    assert_true(x[0] + x[1] <= 1e-6);
     sweep_spec_destroy(spec);
 }
 
@@ -184,7 +178,7 @@ int main(void)
         TEST(walks_are_like_draws),
         TEST(little_is_found),
         TEST(repairs_change_little),
-        TEST(old_sweeps_only_draw),
+        TEST(a_tiny_region_is_reached),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

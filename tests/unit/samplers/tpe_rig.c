@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "samplers/samplers.h"
 #include "tests/lib/test.h"
 #include "tests/unit/core/spec_rig.h"
@@ -46,7 +47,7 @@ const double *tpe_rig_ask(struct tpe_rig *rig)
 {
     struct suggest_request request = tpe_rig_request(rig);
     uint64_t cursor = 1;
-    struct err err = { 0 };
+    struct err err = {};
     assert_true(rig->open_len < RIG_OPEN_MAX);
     double *x = rig->open + rig->open_len * rig->spec->space->len;
     assert_ok(sampler_tpe.suggest(&request, x, &cursor, &err), &err);
@@ -82,7 +83,7 @@ double tpe_rig_run(struct tpe_rig *rig,
             (void)tpe_rig_ask(rig);
         }
         double value = loss(rig->open);
-        best = value < best ? value : best;
+        best = MIN_OF(value, best);
         tpe_rig_tell(rig, TRIAL_FINISHED, value);
     }
     return best;

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/strbuf.h"
 #include "proto/invites.h"
 #include "proto/transport_zmq.h"
@@ -50,11 +51,7 @@ static void on_up(void *ctx, uint64_t peer)
     uv_timer_start(&worker->beat, on_beat, BEAT_MS, BEAT_MS);
 }
 
-static void on_down(void *ctx, uint64_t peer)
-{
-    UNUSED(ctx);
-    UNUSED(peer);
-}
+static void on_down(void *, uint64_t) {}
 
 /* Appends the list of the next `count` lines, and takes them. */
 static void add_response(struct strbuf *out, struct str *rows, uint32_t count)
@@ -86,21 +83,18 @@ static void response(struct fake_worker *worker, const struct link_frame *work)
         begin = ends[i];
     }
     worker->completed += work->counts_len;
-    worker->most = work->counts_len > worker->most ? work->counts_len : worker->most;
+    worker->most = MAX_OF(work->counts_len, worker->most);
     say(worker, &(struct link_frame){ .kind = LINK_DONE,
                                       .batch = work->batch,
                                       .responses = responses,
                                       .responses_len = work->counts_len });
 }
 
-static void
-on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id)
+static void on_recv(void *ctx, uint64_t, const uint8_t *data, size_t len, const char *)
 {
     struct fake_worker *worker = ctx;
     struct link_frame frame;
     struct link_read *hold = NULL;
-    UNUSED(peer);
-    UNUSED(user_id);
     enum err_code code = link_read(data, len, &frame, &hold, NULL);
     ASSERT(code == ERR_OK);
     if (frame.kind == LINK_WORK && worker->fails) {

@@ -36,7 +36,7 @@ outcome(const char *mlmodel, struct str file, const char *head, const char *rows
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     AUTO_JSON json_t *form = NULL;
     AUTO_FREE double *cells = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     size_t count = 0;
     assert_ok(mlmodel_parse(str_from(mlmodel), "MLmodel", &model, &err), &err);
     enum err_code code = booster_read(&model, file, &booster, &err);
@@ -98,7 +98,7 @@ xgboost(const char *mlmodel, const char *learner, const char *head, const char *
     return outcome(mlmodel, str_from(file), head, rows);
 }
 
-static void columns_match_by_name(void **unused)
+static void columns_match_by_name(void **)
 {
     static const char *const cases[][3] = {
         { "{'name':'d'},{'name':'id'},{'name':'a b'},{'name':'c'}",
@@ -114,7 +114,6 @@ static void columns_match_by_name(void **unused)
           "ERR_USAGE: the columns 'a b' and 'a_b'" },
         { "{},{}", "[1,2]\n", "ERR_USAGE: the model expects 3 columns, but got 2" },
     };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_FREE char *head =
             mem_printf("{'form':'columns','columns':[%s]}", cases[i][0]);
@@ -128,7 +127,7 @@ static void columns_match_by_name(void **unused)
         "7 5 6");
 }
 
-static void lightgbm_categories_become_codes(void **unused)
+static void lightgbm_categories_become_codes(void **)
 {
     static const char *const cases[][4] = {
         /* feature_infos, pandas_categorical, rows, matrix */
@@ -168,7 +167,6 @@ static void lightgbm_categories_become_codes(void **unused)
         { "[0:9] [0:9] [0:9]", "[[10,20]]", "[1,20,1]\n", "ERR_INVALID" },
         { "0:1 none none", "[[10,20", "[1,20,1]\n", "ERR_CORRUPT" },
     };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         expect(lightgbm(LIGHTGBM, cases[i][0], cases[i][1], COLUMNS, cases[i][2]),
                cases[i][3]);
@@ -186,12 +184,11 @@ static void lightgbm_categories_become_codes(void **unused)
            "ERR_USAGE: numbers in a matrix");
 }
 
-static void xgboost_categories_must_be_declared(void **unused)
+static void xgboost_categories_must_be_declared(void **)
 {
     static const char types[] = "'feature_types':['float','c','int']";
     static const char named[] =
         "'feature_types':['float','c','int'],'feature_names':['a b','c','d']";
-    UNUSED(unused);
     expect(xgboost(XGBOOST "metadata: {categories: {c: [y, x], d: [3]}}", named,
                    COLUMNS, "[1,'y',3]\n"),
            "1 0 3");
@@ -207,12 +204,11 @@ static void xgboost_categories_must_be_declared(void **unused)
            "ERR_INVALID: column 'c' is categorical");
 }
 
-static void the_class_decides_iterations_and_missing(void **unused)
+static void the_class_decides_iterations_and_missing(void **)
 {
     static const char stopped[] = "'attributes':{'best_iteration':'2','scikit_learn':"
                                   "'{\\'missing\\':-1,\\'base_score\\':NaN,\\'_"
                                   "estimator_type\\':\\'regressor\\'}'}";
-    UNUSED(unused);
     expect(xgboost(XGBOOST, stopped, NULL, NULL),
            "XGBRegressor, best iteration 2, missing=-1, columns by position");
     expect(xgboost(XGBOOST, stopped, COLUMNS, "[-1,0,1]\n"), "nan 0 1");
@@ -226,7 +222,7 @@ static void the_class_decides_iterations_and_missing(void **unused)
            "ERR_INVALID: MLmodel specifies the class");
 }
 
-static void anything_unknown_needs_python(void **unused)
+static void anything_unknown_needs_python(void **)
 {
     static const char *const cases[][2] = {
         { XGBOOST, "'calibration':{}" },
@@ -241,7 +237,6 @@ static void anything_unknown_needs_python(void **unused)
         { "flavors: {xgboost: {data: m}, python_function: {predict_fn: apply}}", NULL },
         { XGBOOST "signature: {inputs: [{name: a, type: datetime}]}", NULL },
     };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const char *learner = cases[i][1] != NULL ? cases[i][1] : "'attributes':{}";
         expect(xgboost(cases[i][0], learner, NULL, NULL), "ERR_UNSUPPORTED");
@@ -251,7 +246,7 @@ static void anything_unknown_needs_python(void **unused)
 }
 
 /* Files of the real libraries, whole and truncated. */
-static void single_files(void **unused)
+static void single_files(void **)
 {
     static const char *const cases[][2] = {
         { "old-three/model.ubj",
@@ -262,7 +257,6 @@ static void single_files(void **unused)
         { "../../fuzz/corpora/mlmodel/xgboost-legacy",
           "XGBClassifier, class labels, best iteration 1, columns by position" },
     };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_FREE char *path = fsx_path_join(MODELS, cases[i][0]);
         AUTO_STRBUF struct strbuf bytes = STRBUF_INIT((size_t)1 << 20);

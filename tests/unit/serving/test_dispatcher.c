@@ -49,10 +49,9 @@ static void on_ready(void *ctx, uint32_t model, size_t workers)
     dispatcher_activate(site->dispatcher, model);
 }
 
-static void on_error(void *ctx, uint32_t model, const char *why)
+static void on_error(void *ctx, uint32_t, const char *why)
 {
     struct site *site = ctx;
-    UNUSED(model);
     mem_free(site->error);
     site->error = mem_strdup(why);
 }
@@ -63,16 +62,15 @@ static void on_idle(void *ctx, uint32_t model)
     site->idle = model;
 }
 
-static void on_guard(uv_timer_t *timer)
+static void on_guard(uv_timer_t *)
 {
-    UNUSED(timer);
     fail_msg("nothing happened for 20 s");
 }
 
 static int setup(void **state)
 {
     struct site *site = mem_alloc(sizeof *site);
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&site->dir);
     assert_int_equal(uv_loop_init(&site->loop), 0);
     assert_int_equal(uv_timer_init(&site->loop, &site->guard), 0);
@@ -136,7 +134,7 @@ static struct work make_work(uint64_t number, size_t rows)
 
 static void submit(struct site *site, uint64_t request, size_t rows)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct work work = make_work(request, rows);
     assert_ok(dispatcher_submit(site->dispatcher, request, &work, &err), &err);
 }

@@ -7,7 +7,7 @@
 
 static char *example_for(const char *inputs)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct signature *signature = NULL;
     AUTO_JSON json_t *json = NULL;
     assert_ok(json_parse(inputs, str_from(inputs).len, &json, &err), &err);
@@ -17,7 +17,7 @@ static char *example_for(const char *inputs)
     return text;
 }
 
-static void each_signature_has_one(void **unused)
+static void each_signature_has_one(void **)
 {
     static const struct {
         const char *inputs, *text;
@@ -32,7 +32,6 @@ static void each_signature_has_one(void **unused)
           "\"shape\": [-1, 4000000000, 4000000000]}}]",
           "@REQUEST.json" },
     };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_FREE char *text = example_for(cases[i].inputs);
         assert_string_equal(text, cases[i].text);

@@ -47,13 +47,13 @@ static const char *expected_code(const json_t *golden, json_t **response)
         return status == 200 ? "" : "415";
     }
     const char *text = json_text(golden, "answer");
-    assert_ok(json_parse(text, strlen(text), response, NULL), &(struct err){ 0 });
+    assert_ok(json_parse(text, strlen(text), response, NULL), &(struct err){});
     return json_text(*response, "error_code");
 }
 
 static const char *submit(const json_t *models, const json_t *golden)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct work work = { .head = NULL };
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     const char *text = json_text(models, json_text(golden, "model"));
@@ -67,10 +67,9 @@ static const char *submit(const json_t *models, const json_t *golden)
                                      : err_mlflow_code(code);
 }
 
-static void as_mlflow(void **state)
+static void as_mlflow(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(10000000);
     AUTO_JSON json_t *golden = NULL;
     assert_ok(fsx_read_file(GOLDEN "/serving.json", &text, &err), &err);

@@ -8,9 +8,8 @@
 
 #include <string.h>
 
-static void test_batch(void **state)
+static void test_batch(void **)
 {
-    UNUSED(state);
     static const uint32_t counts[] = { 2, 0, 70000 };
     struct link_frame sent = {
         .kind = LINK_WORK,
@@ -37,9 +36,8 @@ static void test_batch(void **state)
     link_release(hold);
 }
 
-static void test_responses(void **state)
+static void test_responses(void **)
 {
-    UNUSED(state);
     const struct link_response responses[] = {
         { .code = ERR_OK, .text = STR_LIT("[0.5]") },
         { .code = ERR_USAGE, .text = STR_LIT("no such flower") },
@@ -69,9 +67,8 @@ static void test_responses(void **state)
 
 /* Each frame cut anywhere, and each with any byte changed: it is refused or read, and
  * what is read stays within its text. */
-static void test_malformed(void **state)
+static void test_malformed(void **)
 {
-    UNUSED(state);
     const struct link_response responses[] = {
         { .code = ERR_OK, .text = STR_LIT("[1]") },
         { .code = ERR_OK, .text = STR_LIT("[2]") },
@@ -100,14 +97,13 @@ static void test_malformed(void **state)
     }
 }
 
-static void test_limit(void **state)
+static void test_limit(void **)
 {
-    UNUSED(state);
     AUTO_FREE char *rows = mem_alloc(MESSAGE_BYTES_MAX);
     AUTO_FREE uint8_t *data = NULL;
     size_t len = 0;
     struct link_frame sent = { .kind = LINK_WORK, .rows = { rows, MESSAGE_BYTES_MAX } };
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(link_pack(&sent, &data, &len, &err), ERR_TOOBIG);
     assert_non_null(strstr(err.msg, "8388608"));
     sent.rows.len = LINK_BYTES_MAX;

@@ -10,14 +10,14 @@
 
 static void parse(const char *text, struct mlmodel *out)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(mlmodel_parse(str_from(text), "MLmodel", out, &err), &err);
 }
 
 static void expect_error(const char *text, enum err_code code, const char *part)
 {
     struct mlmodel model = { .run = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(mlmodel_parse(str_from(text), "MLmodel", &model, &err), code);
     if (strstr(err.msg, part) == NULL) {
         fail_msg("'%s' is not in '%s'", part, err.msg);
@@ -44,9 +44,8 @@ static const char iris[] =
     "  params: '[{\"name\": \"add\", \"default\": 0.0, \"shape\": null, \"type\":\n"
     "    \"double\"}]'\n";
 
-static void logged_by_mlflow(void **state)
+static void logged_by_mlflow(void **)
 {
-    UNUSED(state);
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     parse(iris, &model);
     assert_true(model.has[MODEL_PYTHON]);
@@ -65,9 +64,8 @@ static void logged_by_mlflow(void **state)
 }
 
 /* The same with a mark at its beginning and Windows' ends of lines. */
-static void saved_on_windows(void **state)
+static void saved_on_windows(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(10000);
     strbuf_adds(&text, "\xef\xbb\xbf");
     for (const char *c = iris; *c != '\0'; c++) {
@@ -80,9 +78,8 @@ static void saved_on_windows(void **state)
     assert_int_equal(model.signature->columns_len, 2);
 }
 
-static void libraries(void **state)
+static void libraries(void **)
 {
-    UNUSED(state);
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     parse("flavors:\n"
           "  python_function: &all {data: model.ubj, loader_module: mlflow.xgboost}\n"
@@ -98,9 +95,8 @@ static void libraries(void **state)
     assert_null(model.signature);
 }
 
-static void written_by_hand(void **state)
+static void written_by_hand(void **)
 {
-    UNUSED(state);
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     parse("flavors:\n"
           "  command: {run: ./score --fast, rows: csv}\n"
@@ -116,9 +112,8 @@ static void written_by_hand(void **state)
     assert_string_equal(model.signature->params[0].head, "2");
 }
 
-static void tensors(void **state)
+static void tensors(void **)
 {
-    UNUSED(state);
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     parse(
         "flavors: {python_function: {loader_module: mlflow.keras}}\n"
@@ -133,9 +128,8 @@ static void tensors(void **state)
                         "\"dtype\":\"float32\"");
 }
 
-static void wrong_ones(void **state)
+static void wrong_ones(void **)
 {
-    UNUSED(state);
     static const char command[] = "flavors: {command: {run: ./a}}\n";
     AUTO_FREE char *far = mem_printf("%ssignature: {inputs: '[{'}\n", command);
     AUTO_FREE char *type =
@@ -158,9 +152,8 @@ static void wrong_ones(void **state)
     expect_error(half, ERR_INVALID, "some have names");
 }
 
-static void base_class(void **state)
+static void base_class(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *flavors, *class_name; /* NULL: unchanged */
     } cases[] = {

@@ -17,7 +17,7 @@
 static json_t *read_json(const char *path)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     json_t *json = NULL;
     assert_ok(fsx_read_file(path, &text, &err), &err);
     assert_ok(json_parse(text.ptr, text.len, &json, &err), &err);
@@ -47,14 +47,13 @@ static const char *write_rows(struct tmpdir *dir, const json_t *golden)
     return tmpdir_write(dir, "rows.csv", strbuf_cstr(&text));
 }
 
-static void test_golden(void **state)
+static void test_golden(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     AUTO_MODEL_FOLDER struct model_folder folder = { .name = NULL };
     AUTO_JSON json_t *golden = read_json(GOLDEN "/permutation.json");
     const struct where where = { .home = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     struct metrics metrics;
     uint32_t orders[3 * 8];
     for (size_t i = 0; i < ARRAY_LEN(orders); i++) {
@@ -108,7 +107,7 @@ static void expect_joined(const char *file, const char *name, const char *expect
     CLEANUP(features_fini) struct features features = { .rows = 0 };
     const struct table_options options = { .delimiter = '\0' };
     struct chunk *chunk = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     struct str rows[2];
     tmpdir_init(&dir);
     assert_ok(held_out_open(tmpdir_write(&dir, "rows", file), NULL, &options, "y",
@@ -128,17 +127,15 @@ static void expect_joined(const char *file, const char *name, const char *expect
     assert_string_equal(strbuf_cstr(&joined), expected);
 }
 
-static void test_table_cells(void **state)
+static void test_table_cells(void **)
 {
-    UNUSED(state);
     const char *file = ",a,y,b\n0,1,5,x\n1,,6,\"[p,\"\"q\"\"]\"\n";
     expect_joined(file, "b", "[1,\"[p,\\\"q\\\"]\"],");
     expect_joined(file, "a", "[NaN,\"x\"],");
 }
 
-static void test_json_fields(void **state)
+static void test_json_fields(void **)
 {
-    UNUSED(state);
     const char *file = "{\"a\": 12345678901234567890, \"y\": 1, \"b,\\\"\": \"u\"}\n"
                        "{\"b,\\\"\": {\"c\": [1, 2]}, \"y\": 0}\n";
     expect_joined(file, "b,\"",
@@ -146,9 +143,8 @@ static void test_json_fields(void **state)
     expect_joined(file, "a", "{\"a\":NaN,\"b,\\\"\":\"u\"},");
 }
 
-static void test_tensors(void **state)
+static void test_tensors(void **)
 {
-    UNUSED(state);
     const char *file = "{\"t\":[[1,2],[3,4]],\"ragged\":[1,[2]],\"y\":1}\n"
                        "{\"t\":[[5,6],[7,8]],\"ragged\":[[3],4],\"y\":0}\n";
     expect_joined(file, "t[0]", "{\"t\":[[5,2],[3,4]],\"ragged\":[1,[2]]},");

@@ -22,7 +22,7 @@ struct owner {
 
 static void set_model(struct owner *owner, struct str text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     mlmodel_fini(&owner->model);
     assert_ok(mlmodel_parse(text, "MLmodel", &owner->model, &err), &err);
 }
@@ -45,7 +45,7 @@ static void add_body(struct str text, struct strbuf *out)
 static void submit(struct owner *owner, struct str text)
 {
     struct work work = { .head = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf body = STRBUF_INIT(100000);
     add_body(text, &body);
     enum model_kind kind =
@@ -95,7 +95,7 @@ static void submit_file(const char *name)
 {
     AUTO_FREE char *path = mem_printf("%s/%s", REQUESTS, name);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(1000000);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(path, &text, &err), &err);
     struct owner owner = { .got = STRBUF_INIT(100000) };
     struct str rest = strbuf_str(&text);
@@ -118,27 +118,23 @@ static void submit_file(const char *name)
     mlmodel_fini(&owner.model);
 }
 
-static void cells_fit_their_columns(void **state)
+static void cells_fit_their_columns(void **)
 {
-    UNUSED(state);
     submit_file("values.txt");
 }
 
-static void bodies_have_many_forms(void **state)
+static void bodies_have_many_forms(void **)
 {
-    UNUSED(state);
     submit_file("forms.txt");
 }
 
-static void tensors_have_a_shape(void **state)
+static void tensors_have_a_shape(void **)
 {
-    UNUSED(state);
     submit_file("tensors.txt");
 }
 
-static void commands_read_lines(void **state)
+static void commands_read_lines(void **)
 {
-    UNUSED(state);
     submit_file("commands.txt");
 }
 
@@ -164,9 +160,8 @@ static enum err_code submit_iris(const char *type, const char *body, struct err 
     return code;
 }
 
-static void all_forms_say_the_same(void **state)
+static void all_forms_say_the_same(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *type;
         const char *body;
@@ -188,16 +183,15 @@ static void all_forms_say_the_same(void **state)
           "\xEF\xBB\xBF\n,sl,sw,pl,pw\n0,5.1,3.5,1.4,0.2\n\n" },
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct err err = { 0 };
+        struct err err = {};
         enum err_code code = submit_iris(cases[i].type, cases[i].body, &err);
         assert_string_equal(err.msg, "");
         assert_int_equal(code, ERR_OK);
     }
 }
 
-static void other_types_are_refused(void **state)
+static void other_types_are_refused(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *type;
         const char *message;
@@ -210,20 +204,19 @@ static void other_types_are_refused(void **state)
           "the content type has a parameter besides charset" },
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct err err = { 0 };
+        struct err err = {};
         assert_int_equal(submit_iris(cases[i].type, "{}", &err), ERR_UNSUPPORTED);
         assert_string_equal(err.msg, cases[i].message);
     }
 }
 
-static void parquet_goes_to_python_as_it_is(void **state)
+static void parquet_goes_to_python_as_it_is(void **)
 {
-    UNUSED(state);
     static const char *const type = "application/vnd.apache.parquet";
     static const struct str file = { "PAR1\n\0\nPAR1", 11 };
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     struct work work = { .head = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(mlmodel_parse(str_from(iris), "MLmodel", &model, &err), &err);
     assert_ok(request_read(&model, MODEL_PYTHON, type, file, &work, &err), &err);
     assert_string_equal(work.head, "{\"form\":\"parquet\"}");
@@ -239,9 +232,8 @@ static void parquet_goes_to_python_as_it_is(void **state)
 
 /* Rows that leave out nearly all columns may not take more memory than their body and
  * something. */
-static void rows_grow_with_their_body(void **state)
+static void rows_grow_with_their_body(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(1000000);
     strbuf_adds(&text, "{flavors: {python_function: {}}, signature: {inputs: [");
     for (size_t i = 0; i < 1000; i++) {
@@ -249,7 +241,7 @@ static void rows_grow_with_their_body(void **state)
     }
     strbuf_adds(&text, "]}}");
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(mlmodel_parse(strbuf_str(&text), "MLmodel", &model, &err), &err);
     strbuf_reset(&text);
     strbuf_adds(&text, "{\"dataframe_records\": [{");
@@ -268,12 +260,11 @@ static void rows_grow_with_their_body(void **state)
     assert_null(work.head);
 }
 
-static void columns_have_a_limit(void **state)
+static void columns_have_a_limit(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(10000000);
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(
         mlmodel_parse(STR_LIT("flavors: {python_function: {}}"), "m", &model, &err),
         &err);
@@ -298,9 +289,8 @@ static void expect_response(bool bare, const char *response, const char *want)
     assert_string_equal(strbuf_cstr(&out), want);
 }
 
-static void responses_are_always_json(void **state)
+static void responses_are_always_json(void **)
 {
-    UNUSED(state);
     expect_response(false, "[0, 1]", "{\"predictions\": [0,1]}");
     expect_response(false, "[NaN, -Infinity, \"NaN\", {\"a b\": Infinity}]",
                     "{\"predictions\": [null,null,\"NaN\",{\"a b\":null}]}");
@@ -314,9 +304,8 @@ static void expect_line(const char *line, const char *want)
     assert_string_equal(strbuf_cstr(&out), want);
 }
 
-static void commands_response_in_lines(void **state)
+static void commands_response_in_lines(void **)
 {
-    UNUSED(state);
     expect_line("0.5", "0.5");
     expect_line(" {\"a\": nan} \r", "\"{\\\"a\\\": nan}\"");
     expect_line("NaN\r", "null");

@@ -39,7 +39,7 @@ static void fill(struct records *records)
 int main(int argc, char **argv)
 {
     static struct records records;
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     if (argc < 2) {
         fprintf(stderr, "usage: %s HOME [newer]\n", argv[0]);

@@ -43,7 +43,7 @@ struct record *add_plain(struct records *records,
 
 struct record *add_session(struct records *records)
 {
-    return add_plain(records, REC_SESSION, (struct attempt_key){ 0 }, 0);
+    return add_plain(records, REC_SESSION, (struct attempt_key){}, 0);
 }
 
 struct run_id sweep_run_id(uint32_t sweep)
@@ -201,7 +201,7 @@ struct record *add_points(struct records *records,
                           const double *values,
                           size_t len)
 {
-    uint32_t names[256] = { 0 };
+    uint32_t names[256] = {};
     int64_t steps[256];
     int64_t times[256];
     assert_true(len <= ARRAY_LEN(steps));
@@ -313,7 +313,7 @@ struct record *add_ended(struct records *records,
 
 void apply_from(struct store *store, struct records *records, size_t from)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_apply(store, records->items + from, records->len - from, &err),
               &err);
 }
@@ -480,7 +480,7 @@ log_ref_of(struct store *store, struct attempt_key key, struct run_id *run_id)
 {
     char sql[160];
     int64_t run = 0;
-    struct err err = { 0 };
+    struct err err = {};
     struct run_id sweep = sweep_run_id(key.sweep);
     *run_id = run_id_of_trial(&sweep, key.trial);
     (void)snprintf(sql, sizeof sql,
@@ -499,7 +499,7 @@ uint64_t log_size(struct store *store, struct attempt_key key)
 {
     struct run_id run_id;
     struct log_ref log = log_ref_of(store, key, &run_id);
-    struct err err = { 0 };
+    struct err err = {};
     uint64_t size = logs_size(&log);
     assert_ok(db_end(log.db, &err), &err);
     return size;
@@ -513,7 +513,7 @@ size_t log_read(struct store *store,
 {
     struct run_id run_id;
     struct log_ref log = log_ref_of(store, key, &run_id);
-    struct err err = { 0 };
+    struct err err = {};
     size_t len = logs_read(&log, offset, (uint8_t *)bytes, room);
     assert_ok(db_end(log.db, &err), &err);
     return len;

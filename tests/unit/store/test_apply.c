@@ -14,9 +14,8 @@ struct replayed {
     size_t len;
 };
 
-static enum err_code keep(void *ctx, const struct record *record, struct err *err)
+static enum err_code keep(void *ctx, const struct record *record, struct err *)
 {
-    UNUSED(err);
     struct replayed *replayed = ctx;
     assert_true(replayed->len < ARRAY_LEN(replayed->items));
     replayed->items[replayed->len++] = record_clone(record);
@@ -32,7 +31,7 @@ static void replayed_fini(struct replayed *replayed)
 
 static void replay(struct store *store, struct replayed *replayed)
 {
-    struct err err = { 0 };
+    struct err err = {};
     replayed->len = 0;
     assert_ok(store_replay(store, keep, replayed, &err), &err);
 }
@@ -44,14 +43,14 @@ static bool is_kept(enum record_kind kind)
 
 static void open_home(struct tmpdir *dir, struct store **store_out)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_open(tmpdir_path(dir, "home"), store_out, &err), &err);
 }
 
 static int64_t number(struct store *store, const char *sql)
 {
     int64_t value = -1;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(db_number(&store->db, sql, &value, &err), &err);
     return value;
 }
@@ -91,9 +90,8 @@ static void build(struct records *records)
     records->items[records->len - 1]->seq = 1;
 }
 
-static void test_replay_gives_back_what_was_applied(void **state)
+static void test_replay_gives_back_what_was_applied(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
@@ -131,7 +129,7 @@ static void test_replay_gives_back_what_was_applied(void **state)
     assert_int_equal(mark->as.mark.log_bytes, 6);
 
     uint64_t next = 0;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_next_run_key(store, &next, &err), &err);
     assert_int_equal(next, 4);
     replayed_fini(&replayed);
@@ -139,9 +137,8 @@ static void test_replay_gives_back_what_was_applied(void **state)
     records_fini(&records);
 }
 
-static void test_one_batch_equals_many(void **state)
+static void test_one_batch_equals_many(void **)
 {
-    UNUSED(state);
     static const char sum[] =
         "SELECT (SELECT group_concat(run||attempt||seq||coalesce(end,'-')||start_ms)"
         " FROM (SELECT * FROM attempts ORDER BY run, attempt)) = ("
@@ -162,7 +159,7 @@ static void test_one_batch_equals_many(void **state)
     build(&records);
     struct store *whole = NULL;
     struct store *pieces = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_open(tmpdir_path(&dir, "whole"), &whole, &err), &err);
     assert_ok(store_open(tmpdir_path(&dir, "pieces"), &pieces, &err), &err);
     apply_from(whole, &records, 0);
@@ -178,9 +175,8 @@ static void test_one_batch_equals_many(void **state)
     records_fini(&records);
 }
 
-static void test_points_sent_twice_are_stored_once(void **state)
+static void test_points_sent_twice_are_stored_once(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
@@ -216,9 +212,8 @@ static void test_points_sent_twice_are_stored_once(void **state)
     records_fini(&records);
 }
 
-static void test_newer_attempt_takes_over_latest(void **state)
+static void test_newer_attempt_takes_over_latest(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
@@ -262,15 +257,14 @@ static void test_newer_attempt_takes_over_latest(void **state)
     records_fini(&records);
 }
 
-static void test_full_disk_leaves_nothing_and_may_be_retried(void **state)
+static void test_full_disk_leaves_nothing_and_may_be_retried(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
     records_init(&records);
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     open_home(&dir, &store);
     build(&records);
     apply_from(store, &records, 0);
@@ -301,9 +295,8 @@ static void test_full_disk_leaves_nothing_and_may_be_retried(void **state)
     records_fini(&records);
 }
 
-static void test_unsorted_points_are_ordered(void **state)
+static void test_unsorted_points_are_ordered(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
@@ -337,9 +330,8 @@ static void test_unsorted_points_are_ordered(void **state)
     records_fini(&records);
 }
 
-static void test_replayed_points_are_cut_where_numbers_jump(void **state)
+static void test_replayed_points_are_cut_where_numbers_jump(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
@@ -371,22 +363,20 @@ static void test_replayed_points_are_cut_where_numbers_jump(void **state)
     records_fini(&records);
 }
 
-static enum err_code refuse(void *ctx, const struct record *record, struct err *err)
+static enum err_code refuse(void *ctx, const struct record *, struct err *err)
 {
-    UNUSED(record);
     size_t *calls = ctx;
     return ++*calls == 2 ? err_set(err, ERR_CORRUPT, "enough") : ERR_OK;
 }
 
-static void test_replay_ends_with_the_callbacks_error(void **state)
+static void test_replay_ends_with_the_callbacks_error(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
     records_init(&records);
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     open_home(&dir, &store);
     build(&records);
     apply_from(store, &records, 0);
@@ -405,9 +395,8 @@ static void test_replay_ends_with_the_callbacks_error(void **state)
 }
 
 /* How a sweep finished is a number; of earlier versions there is only the text. */
-static void test_how_a_sweep_finished(void **state)
+static void test_how_a_sweep_finished(void **)
 {
-    UNUSED(state);
     static const struct {
         enum sweep_end end;
         const char *cause;
@@ -441,16 +430,15 @@ static void test_how_a_sweep_finished(void **state)
 }
 
 /* A reader gives back what the writer does, while the home is open for writing. */
-static void test_a_reader_replays_the_same(void **state)
+static void test_a_reader_replays_the_same(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
     records_init(&records);
     struct store *store = NULL;
     struct store_reader *reader = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     open_home(&dir, &store);
     build(&records);
     apply_from(store, &records, 0);
@@ -482,9 +470,8 @@ static void test_a_reader_replays_the_same(void **state)
     records_fini(&records);
 }
 
-static void test_prefetched_is_queued_until_it_runs(void **state)
+static void test_prefetched_is_queued_until_it_runs(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
@@ -507,16 +494,15 @@ static void test_prefetched_is_queued_until_it_runs(void **state)
 }
 
 /* A coordinator's time ends with its last event, whichever trial that is of. */
-static void test_partial_replay_has_the_end_of_each_session(void **state)
+static void test_partial_replay_has_the_end_of_each_session(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
     records_init(&records);
     struct store *store = NULL;
     struct store_reader *reader = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     open_home(&dir, &store);
     add_sweep(&records, 1, 1, "s");
     add_trial(&records, (struct attempt_key){ .sweep = 1 }, 2, 1.0);

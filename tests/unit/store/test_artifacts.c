@@ -22,7 +22,7 @@ struct home {
 
 static void home_init(struct home *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&home->dir);
     records_init(&home->records);
     assert_ok(store_open(tmpdir_path(&home->dir, "home"), &home->store, &err), &err);
@@ -78,7 +78,7 @@ assert_listed(const struct home *home, const char *args, const char *expected)
     AUTO_JSON json_t *asked = NULL;
     AUTO_JSON json_t *found = NULL;
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(4096);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(json_parse(args, strlen(args), &asked, &err), &err);
     assert_ok(store_query(home->reader, "artifacts", asked, &found, &err), &err);
     for (size_t i = 0; i < json_array_size(found); i++) {
@@ -91,9 +91,8 @@ assert_listed(const struct home *home, const char *args, const char *expected)
     assert_string_equal(strbuf_cstr(&text), expected);
 }
 
-static void test_lists_runs_and_sweeps(void **state)
+static void test_lists_runs_and_sweeps(void **)
 {
-    UNUSED(state);
     struct home home;
     home_init(&home);
     leave(&home, SECOND, "model.pt", '2');
@@ -107,9 +106,8 @@ static void test_lists_runs_and_sweeps(void **state)
     home_fini(&home);
 }
 
-static void test_lists_a_folder(void **state)
+static void test_lists_a_folder(void **)
 {
-    UNUSED(state);
     struct home home;
     home_init(&home);
     static const char *const paths[] = { "a",     "a-b/1", "b/1", "b/2/3",
@@ -128,9 +126,8 @@ static void test_lists_a_folder(void **state)
     home_fini(&home);
 }
 
-static void test_bytes_go_with_their_last_name(void **state)
+static void test_bytes_go_with_their_last_name(void **)
 {
-    UNUSED(state);
     struct home home;
     home_init(&home);
     leave(&home, FIRST, "model.pt", '1');
@@ -154,11 +151,10 @@ static void count_gone(void *ctx, const char *hex, const struct offloaded *offlo
 }
 
 /* Of files in a bucket only the note moves: whoever moves files removes them there. */
-static void test_what_is_away_is_noted(void **state)
+static void test_what_is_away_is_noted(void **)
 {
-    UNUSED(state);
     struct home home;
-    struct err err = { 0 };
+    struct err err = {};
     struct offloaded offloaded = { .folder = "0123456789abcdef0123456789abcdef",
                                    .size = 7 };
     size_t count = 0;
@@ -191,9 +187,8 @@ static void drop(struct home *home, const char *path, uint32_t keep)
     apply_from(home->store, &home->records, from);
 }
 
-static void test_drops_what_is_not_kept(void **state)
+static void test_drops_what_is_not_kept(void **)
 {
-    UNUSED(state);
     struct home home;
     home_init(&home);
     leave(&home, FIRST, "c/1", '1');
@@ -212,9 +207,8 @@ static void test_drops_what_is_not_kept(void **state)
     home_fini(&home);
 }
 
-static void test_a_late_word_of_an_older_attempt_changes_nothing(void **state)
+static void test_a_late_word_of_an_older_attempt_changes_nothing(void **)
 {
-    UNUSED(state);
     struct home home;
     home_init(&home);
     leave(&home, (struct attempt_key){ 1, 0, 2 }, "model.pt", '2');
@@ -225,9 +219,8 @@ static void test_a_late_word_of_an_older_attempt_changes_nothing(void **state)
     home_fini(&home);
 }
 
-static void test_says_who_is_wanted(void **state)
+static void test_says_who_is_wanted(void **)
 {
-    UNUSED(state);
     struct home home;
     bool wanted = false;
     home_init(&home);
@@ -240,9 +233,8 @@ static void test_says_who_is_wanted(void **state)
     home_fini(&home);
 }
 
-static void test_the_last_save_that_arrived_stays(void **state)
+static void test_the_last_save_that_arrived_stays(void **)
 {
-    UNUSED(state);
     static const char run[] = "{\"run\": \"digits/0\", \"path\": \"winnow-resume\"}";
     struct home home;
     home_init(&home);
@@ -260,6 +252,31 @@ static void test_the_last_save_that_arrived_stays(void **state)
     home_fini(&home);
 }
 
+static void report_model(struct home *home, char bytes, uint64_t receipt)
+{
+    size_t from = home->records.len;
+    add_file(&home->records, FIRST, 2, "model.pt", hash(bytes))->receipt = receipt;
+    apply_from(home->store, &home->records, from);
+}
+
+static void test_a_repeated_report_changes_nothing(void **)
+{
+    struct home home;
+    const char *run = "{\"run\": \"digits/0\"}";
+    home_init(&home);
+    report_model(&home, '1', 7);
+    report_model(&home, '2', UINT64_MAX);
+    mem_free(arrive(&home, '2'));
+    report_model(&home, '1', 7);
+    assert_listed(&home, run, "model.pt here");
+    size_t from = home.records.len;
+    add_dropped(&home.records, (struct attempt_key){ 1, 0, 0 }, 2, "model.pt", 0);
+    apply_from(home.store, &home.records, from);
+    report_model(&home, '2', UINT64_MAX);
+    assert_listed(&home, run, "");
+    home_fini(&home);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -271,6 +288,7 @@ int main(void)
         TEST(test_a_late_word_of_an_older_attempt_changes_nothing),
         TEST(test_says_who_is_wanted),
         TEST(test_the_last_save_that_arrived_stays),
+        TEST(test_a_repeated_report_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

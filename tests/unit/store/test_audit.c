@@ -17,7 +17,7 @@
  * (run 3) runs, trials 2 to 49 are queued. */
 static void make_store(const char *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct records *records = mem_alloc(sizeof *records);
     const double values[] = { 0.5, 0.25 };
@@ -44,7 +44,7 @@ static void make_store(const char *home)
 
 static void expect_finding(const char *home, const char *finding)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store_reader *reader = NULL;
     AUTO_STRBUF struct strbuf findings = STRBUF_INIT(10000);
     assert_ok(store_reader_open(home, &reader, &err), &err);
@@ -57,9 +57,8 @@ static void expect_finding(const char *home, const char *finding)
     }
 }
 
-static void test_sound_store_has_no_finding(void **state)
+static void test_sound_store_has_no_finding(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     const char *home = tmpdir_path(&dir, "home");
@@ -67,9 +66,8 @@ static void test_sound_store_has_no_finding(void **state)
     expect_finding(home, NULL);
 }
 
-static void test_each_check_names_what_it_is_for(void **state)
+static void test_each_check_names_what_it_is_for(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *damage;
         const char *finding;
@@ -112,7 +110,7 @@ static void test_each_check_names_what_it_is_for(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_TMPDIR struct tmpdir dir;
         tmpdir_init(&dir);
-        struct err err = { 0 };
+        struct err err = {};
         struct db db;
         const char *home = tmpdir_path(&dir, "home");
         make_store(home);
@@ -125,9 +123,8 @@ static void test_each_check_names_what_it_is_for(void **state)
 
 /* Whatever page is garbage, somebody says so: opening refuses, the audit finds it, or
  * the audit itself cannot read on. Only a page of the free list may be anything. */
-static void test_every_damaged_page_is_noticed(void **state)
+static void test_every_damaged_page_is_noticed(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     char junk[PAGE_BYTES];
@@ -143,7 +140,7 @@ static void test_every_damaged_page_is_noticed(void **state)
         int fd = open(path, O_RDWR);
         assert_int_equal(pread(fd, kept, sizeof kept, at), sizeof kept);
         assert_int_equal(pwrite(fd, junk, sizeof junk, at), sizeof junk);
-        struct err err = { 0 };
+        struct err err = {};
         struct store_reader *reader = NULL;
         AUTO_STRBUF struct strbuf findings = STRBUF_INIT(100000);
         enum err_code code = store_reader_open(home, &reader, &err);
@@ -160,12 +157,32 @@ static void test_every_damaged_page_is_noticed(void **state)
     expect_finding(home, NULL);
 }
 
+static void test_a_promoted_trial_is_no_finding(void **)
+{
+    AUTO_TMPDIR struct tmpdir dir;
+    struct err err = {};
+    struct store *store = nullptr;
+    AUTO_FREE struct records *records = mem_alloc(sizeof *records);
+    tmpdir_init(&dir);
+    const char *home = tmpdir_path(&dir, "home");
+    make_store(home);
+    records_init(records);
+    add_ended(records, (struct attempt_key){ 1, 1, 1 }, 3, TRIAL_PRUNED, 0.25);
+    add_assigned(records, (struct attempt_key){ 1, 1, 2 }, 3, 1);
+    assert_ok(store_open(home, &store, &err), &err);
+    apply_from(store, records, 0);
+    store_close(store);
+    records_fini(records);
+    expect_finding(home, nullptr);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_sound_store_has_no_finding),
         TEST(test_each_check_names_what_it_is_for),
         TEST(test_every_damaged_page_is_noticed),
+        TEST(test_a_promoted_trial_is_no_finding),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

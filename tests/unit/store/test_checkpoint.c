@@ -11,7 +11,7 @@
 
 static struct store *begin(struct tmpdir *dir)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct records *records = mem_alloc(sizeof *records);
     records_init(records);
@@ -38,14 +38,13 @@ static void write_bytes(struct store *store, size_t bytes)
 
 static void checkpoint(struct store *store)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_checkpoint(store, &err), &err);
     assert_int_equal(store_checkpoint_due(store), STORE_DUE_NOT);
 }
 
-static void test_due_by_what_is_new(void **state)
+static void test_due_by_what_is_new(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct store *store = begin(&dir);
@@ -67,12 +66,11 @@ static void test_due_by_what_is_new(void **state)
     store_close(store);
 }
 
-static void test_one_small_commit_in_a_thousand_waits(void **state)
+static void test_one_small_commit_in_a_thousand_waits(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = begin(&dir);
     int commits = 0;
     assert_ok(db_exec(&store->db, "PRAGMA synchronous = OFF", &err), &err);
@@ -85,12 +83,11 @@ static void test_one_small_commit_in_a_thousand_waits(void **state)
     store_close(store);
 }
 
-static void test_a_reader_does_not_fail_it(void **state)
+static void test_a_reader_does_not_fail_it(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct db reader;
     int64_t runs = 0;
     struct store *store = begin(&dir);
@@ -111,15 +108,14 @@ static void test_a_reader_does_not_fail_it(void **state)
     store_close(store);
 }
 
-static void test_one_that_is_cut_leaves_the_store_usable(void **state)
+static void test_one_that_is_cut_leaves_the_store_usable(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct store *store = begin(&dir);
     write_bytes(store, 5 * MIB);
     store_checkpoint_cut(store); /* just before it begins */
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_checkpoint(store, &err), &err);
     assert_int_equal(store_checkpoint_due(store), STORE_DUE_IDLE);
     store_checkpoint_cut(store); /* there is none: the next batch does not mind */

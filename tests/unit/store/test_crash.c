@@ -27,7 +27,7 @@ struct acked {
 
 static int64_t count(struct db *db, const char *sql)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int64_t value = -1;
     assert_ok(db_number(db, sql, &value, &err), &err);
     return value;
@@ -53,7 +53,7 @@ static void fill(struct records *records, uint32_t index)
 /* Writes until it is killed, from where the store stands. */
 static void write_for_ever(const char *home, struct acked *acked)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct records *records = mem_alloc(sizeof *records);
     uint64_t next = 0;
@@ -77,7 +77,7 @@ static void write_for_ever(const char *home, struct acked *acked)
 
 static void begin(const char *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct records *records = mem_alloc(sizeof *records);
     records_init(records);
@@ -94,7 +94,7 @@ static void begin(const char *home)
 /* Batches in the store, each of them whole. */
 static uint64_t check_whole(const char *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     assert_ok(store_open(home, &store, &err), &err);
     int64_t batches = count(&store->db, "SELECT count(*) FROM runs WHERE kind = 2");
@@ -114,9 +114,8 @@ static uint64_t check_whole(const char *home)
     return (uint64_t)batches;
 }
 
-static void test_kill_loses_nothing_acknowledged(void **state)
+static void test_kill_loses_nothing_acknowledged(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FREE char *home = mem_strdup(tmpdir_path(&dir, "home"));
@@ -155,7 +154,7 @@ static void test_kill_loses_nothing_acknowledged(void **state)
 /* 0 when every look was whole. */
 static int read_until_closed(const char *home, int stop_fd)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store_reader *reader = NULL;
     struct pollfd stop = { .fd = stop_fd, .events = POLLIN };
     json_int_t before = 0;
@@ -183,9 +182,8 @@ static int read_until_closed(const char *home, int stop_fd)
     return 0;
 }
 
-static void test_readers_see_whole_batches(void **state)
+static void test_readers_see_whole_batches(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FREE char *home = mem_strdup(tmpdir_path(&dir, "home"));
@@ -198,7 +196,7 @@ static void test_readers_see_whole_batches(void **state)
         _exit(read_until_closed(home, fds[0]));
     }
     close(fds[0]);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct records *records = mem_alloc(sizeof *records);
     assert_ok(store_open(home, &store, &err), &err);

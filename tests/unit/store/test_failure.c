@@ -13,7 +13,7 @@ struct home {
 
 static void home_init(struct home *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&home->dir);
     assert_ok(store_open(tmpdir_path(&home->dir, "home"), &home->store, &err), &err);
 }
@@ -24,11 +24,10 @@ static void home_fini(struct home *home)
     tmpdir_fini(&home->dir);
 }
 
-static void test_the_first_one_is_kept_until_it_is_asked_for(void **state)
+static void test_the_first_one_is_kept_until_it_is_asked_for(void **)
 {
-    UNUSED(state);
     struct home home;
-    struct err err = { 0 };
+    struct err err = {};
     home_init(&home);
     struct db *db = &home.store->db;
     assert_ok(db_end(db, &err), &err);
@@ -45,11 +44,10 @@ static void test_the_first_one_is_kept_until_it_is_asked_for(void **state)
     home_fini(&home);
 }
 
-static void test_nothing_is_done_after_it(void **state)
+static void test_nothing_is_done_after_it(void **)
 {
-    UNUSED(state);
     struct home home;
-    struct err err = { 0 };
+    struct err err = {};
     home_init(&home);
     struct db *db = &home.store->db;
     assert_int_equal(stmt_i64(stmt_use(db, SQL_RUN_KEY_NEXT), -1), 1);
@@ -66,11 +64,10 @@ static void test_nothing_is_done_after_it(void **state)
     home_fini(&home);
 }
 
-static void test_a_forgotten_one_stops_the_next_transaction(void **state)
+static void test_a_forgotten_one_stops_the_next_transaction(void **)
 {
-    UNUSED(state);
     struct home home;
-    struct err err = { 0 };
+    struct err err = {};
     struct store_reader *reader = NULL;
     struct records records;
     records_init(&records);

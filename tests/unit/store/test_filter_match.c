@@ -103,17 +103,16 @@ static void check_metric(struct db *db, struct filter_clause clause, double numb
     assert_int_equal(has_row(db, &sql), filter_matches_number(&clause, number));
 }
 
-static void memory_agrees_with_sql(void **state)
+static void memory_agrees_with_sql(void **)
 {
-    UNUSED(state);
     struct tmpdir dir;
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     struct rng rng = rng_stream(1, 0, STR_LIT("filter"), RNG_TEST);
     tmpdir_init(&dir);
     assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
     for (int round = 0; round < ROUNDS; round++) {
-        AUTO_FILTER struct filter filter = { 0 };
+        AUTO_FILTER struct filter filter = {};
         struct filter_clause clause = draw_clause(&rng);
         vec_push(&filter.clauses, clause);
         size_t at = rng_below(&rng, ARRAY_LEN(params));

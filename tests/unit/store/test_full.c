@@ -17,7 +17,7 @@
 
 static int64_t number(struct store *store, const char *sql)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int64_t value = -1;
     assert_ok(db_number(&store->db, sql, &value, &err), &err);
     return value;
@@ -55,7 +55,7 @@ static void fill(struct records *records, uint32_t sweep, uint32_t trials)
 
 static void check_full_and_retry(const char *home, const char *ballast)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct records *records = mem_alloc(sizeof *records);
     assert_ok(store_open(home, &store, &err), &err);
@@ -92,9 +92,8 @@ static void check_full_and_retry(const char *home, const char *ballast)
     mem_free(records);
 }
 
-static void test_full_file_system(void **state)
+static void test_full_file_system(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FREE char *disk = mem_strdup(tmpdir_path(&dir, "disk"));

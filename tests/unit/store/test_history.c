@@ -16,7 +16,7 @@ struct home {
 
 static void home_init(struct home *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&home->dir);
     records_init(&home->records);
     assert_ok(store_open(tmpdir_path(&home->dir, "home"), &home->store, &err), &err);
@@ -37,7 +37,7 @@ static void home_fini(struct home *home)
 static json_t *history(struct home *home, const char *ref)
 {
     struct store_reader *reader = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = json_object();
     json_t *answer = NULL;
     json_put_str(args, "ref", ref);
@@ -62,9 +62,8 @@ static json_int_t number_at(const json_t *object, const char *key)
 static const struct attempt_key first = { 1, 0, 1 };
 static const struct attempt_key second = { 1, 0, 2 };
 
-static void test_events_of_a_trial(void **state)
+static void test_events_of_a_trial(void **)
 {
-    UNUSED(state);
     struct home *home = mem_alloc(sizeof *home);
     home_init(home);
     add_assigned(&home->records, first, 2, 1);
@@ -91,9 +90,8 @@ static void test_events_of_a_trial(void **state)
     mem_free(home);
 }
 
-static void test_events_of_a_sweep(void **state)
+static void test_events_of_a_sweep(void **)
 {
-    UNUSED(state);
     struct home *home = mem_alloc(sizeof *home);
     home_init(home);
     add_sweep(&home->records, 2, 3, "other");
@@ -115,9 +113,8 @@ static void test_events_of_a_sweep(void **state)
     mem_free(home);
 }
 
-static void test_imported_results_are_one_event(void **state)
+static void test_imported_results_are_one_event(void **)
 {
-    UNUSED(state);
     static const double x[] = { 1, 0 };
     static const struct attempt_key sweep = { 1, 0, 0 };
     struct home *home = mem_alloc(sizeof *home);
@@ -139,9 +136,8 @@ static void test_imported_results_are_one_event(void **state)
 }
 
 /* The last eight whole lines, and of a long log only what its end holds. */
-static void test_the_end_of_a_log(void **state)
+static void test_the_end_of_a_log(void **)
 {
-    UNUSED(state);
     static const struct {
         int lines, width;
         bool newline;
@@ -173,9 +169,8 @@ static void test_the_end_of_a_log(void **state)
     }
 }
 
-static void test_no_log_of_what_goes_well(void **state)
+static void test_no_log_of_what_goes_well(void **)
 {
-    UNUSED(state);
     struct home *home = mem_alloc(sizeof *home);
     home_init(home);
     add_assigned(&home->records, first, 2, 1);

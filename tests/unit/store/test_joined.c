@@ -46,7 +46,7 @@ static void build(struct records *records)
 
 static int64_t number(struct store *store, const char *sql)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int64_t value = 0;
     assert_ok(db_number(&store->db, sql, &value, &err), &err);
     return value;
@@ -61,16 +61,15 @@ static void expect_latest(struct store *store, const char *what)
     assert_int_equal(number(store, sql), 1);
 }
 
-static void test_latest_follows(void **state)
+static void test_latest_follows(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
     records_init(&records);
     build(&records);
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
     static const char *const after[] = {
         [9] = "count = 5 AND step = 6 AND attempt = 1",  /* the attempt before ended */
@@ -96,16 +95,15 @@ static void test_latest_follows(void **state)
     records_fini(&records);
 }
 
-static void test_one_batch_is_the_same(void **state)
+static void test_one_batch_is_the_same(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
     records_init(&records);
     build(&records);
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
     apply_from(store, &records, 0);
     expect_latest(store, "count = 6 AND step = 6 AND min = 0.3 AND max = 2"
@@ -119,7 +117,7 @@ static void expect_history(struct store_reader *reader,
                            const double *values,
                            size_t len)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = json_pack("{s:s, s:s}", "run", "digits/0", "key", "loss");
     AUTO_JSON json_t *found = NULL;
     if (attempt != NULL) {
@@ -135,9 +133,8 @@ static void expect_history(struct store_reader *reader,
     }
 }
 
-static void test_history_is_joined(void **state)
+static void test_history_is_joined(void **)
 {
-    UNUSED(state);
     static const double joined[] = { 2.0, 0.9, 0.5, 0.6, 0.65, 0.3 };
     static const double one[] = { 2.0, 0.9, 0.5, 0.7, 0.1, 0.05 };
     static const double two[] = { 0.6, 0.65, 0.3 };
@@ -149,7 +146,7 @@ static void test_history_is_joined(void **state)
     build(&records);
     struct store *store = NULL;
     struct store_reader *reader = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
     apply_from(store, &records, 0);
     assert_ok(store_reader_open(tmpdir_path(&dir, "home"), &reader, &err), &err);
@@ -166,9 +163,8 @@ static void test_history_is_joined(void **state)
 }
 
 /* A third attempt that begins without a checkpoint begins a new history. */
-static void test_a_fresh_start_begins_anew(void **state)
+static void test_a_fresh_start_begins_anew(void **)
 {
-    UNUSED(state);
     static const double anew[] = { 0.8 };
     const struct attempt_key third = { 1, 0, 3 };
     AUTO_TMPDIR struct tmpdir dir;
@@ -182,7 +178,7 @@ static void test_a_fresh_start_begins_anew(void **state)
     points(&records, third, 1, 0.8);
     struct store *store = NULL;
     struct store_reader *reader = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
     apply_from(store, &records, 0);
     assert_ok(store_reader_open(tmpdir_path(&dir, "home"), &reader, &err), &err);
@@ -197,9 +193,8 @@ struct counted {
     size_t points[4]; /* by attempt */
 };
 
-static enum err_code count(void *ctx, const struct record *record, struct err *err)
+static enum err_code count(void *ctx, const struct record *record, struct err *)
 {
-    UNUSED(err);
     struct counted *counted = ctx;
     if (record->kind == REC_POINTS) {
         counted->points[record->key.attempt] += record->as.points.len;
@@ -207,9 +202,8 @@ static enum err_code count(void *ctx, const struct record *record, struct err *e
     return ERR_OK;
 }
 
-static void test_replay_gives_earlier_attempts_back(void **state)
+static void test_replay_gives_earlier_attempts_back(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     struct records records;
@@ -217,7 +211,7 @@ static void test_replay_gives_earlier_attempts_back(void **state)
     build(&records);
     add_ended(&records, second, RUN, TRIAL_FAILED, (double)NAN); /* may be retried */
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     struct counted counted = { { 0 } };
     assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
     apply_from(store, &records, 0);

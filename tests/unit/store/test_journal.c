@@ -51,7 +51,7 @@ static void assert_applies(struct tmpdir *dir,
                            const uint8_t *pages,
                            uint32_t count)
 {
-    struct err err = { 0 };
+    struct err err = {};
     size_t size = (size_t)count * DB_PAGE_BYTES;
     AUTO_FREE uint8_t *found = mem_alloc(size + 1);
     AUTO_FD int fd = open(tmpdir_path(dir, "db"), O_RDWR | O_CREAT | O_TRUNC, 0600);
@@ -60,16 +60,15 @@ static void assert_applies(struct tmpdir *dir,
     assert_true(memcmp(found, pages, size) == 0);
 }
 
-static void test_every_commit_of_random_pages_can_be_restored(void **state)
+static void test_every_commit_of_random_pages_can_be_restored(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FREE char *path = fsx_path_join(dir.path, "segment");
     AUTO_FREE uint8_t *pages = mem_alloc_array(PAGES, DB_PAGE_BYTES);
     struct rng rng = rng_stream(1, 0, STR_LIT("pages"), RNG_TEST);
     struct page_writer *writer = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     expect(page_writer_create(path, (struct journal_position){ { 3, 4 }, 5 }, &writer,
                               &err),
            ERR_OK);
@@ -96,14 +95,13 @@ static void test_every_commit_of_random_pages_can_be_restored(void **state)
     assert_applies(&dir, snapshot, PAGE_FILE_WHOLE, pages, PAGES);
 }
 
-static void test_any_changed_or_missing_byte_is_noticed(void **state)
+static void test_any_changed_or_missing_byte_is_noticed(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FREE char *path = fsx_path_join(dir.path, "snapshot");
     AUTO_FD int db = open(tmpdir_write(&dir, "db", "a page of a database"), O_RDWR);
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(ftruncate(db, (off_t)2 * DB_PAGE_BYTES), 0);
     expect(page_file_snapshot(db, path, &err), ERR_OK);
     AUTO_FD int file = open(path, O_RDWR);
@@ -131,7 +129,7 @@ struct fixture {
 static int make_home(void **state)
 {
     struct fixture *f = mem_alloc(sizeof *f);
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&f->dir);
     /* No threads yet. NOLINTNEXTLINE(concurrency-mt-unsafe) */
     setenv("TMPDIR", f->dir.path, 1);
@@ -156,7 +154,7 @@ static int remove_home(void **state)
 static struct store *open_store(const struct fixture *f)
 {
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     expect(store_open(f->home, &store, &err), ERR_OK);
     return store;
 }
@@ -183,7 +181,7 @@ static size_t audited_sweeps(const struct fixture *f)
     AUTO_STRBUF struct strbuf findings = STRBUF_INIT(4096);
     AUTO_JSON json_t *sweeps = NULL;
     struct store_reader *reader = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     expect(store_reader_open(f->home, &reader, &err), ERR_OK);
     expect(store_audit(reader, &findings, &err), ERR_OK);
     assert_string_equal(strbuf_cstr(&findings), "");
@@ -197,7 +195,7 @@ static void take_over(const struct fixture *f)
 {
     struct lease_state seen;
     struct lease *lease = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = ERR_AGAIN;
     while (code == ERR_AGAIN) {
         expect(lease_read(f->journal, &seen, &err), ERR_OK);
@@ -214,7 +212,7 @@ static void test_one_of_two_contenders_gets_the_lease(void **state)
     struct lease_state seen;
     struct lease *first = NULL;
     struct lease *second = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     expect(lease_read(f->journal, &seen, &err), ERR_OK);
     expect(lease_take(f->journal, &seen, 1, 300, &first, &err), ERR_OK);
     expect(lease_take(f->journal, &seen, 2, 300, &second, &err), ERR_AGAIN);
@@ -231,7 +229,7 @@ static void test_one_of_two_contenders_gets_the_lease(void **state)
 static void test_a_replaced_writer_changes_nothing(void **state)
 {
     const struct fixture *f = *state;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *file = fsx_path_join(f->home, "artifact");
     struct store *old = open_store(f);
     struct store *other = NULL;
@@ -260,7 +258,7 @@ static void test_a_replaced_writer_changes_nothing(void **state)
 static void test_a_commit_without_changes_checks_the_lease(void **state)
 {
     const struct fixture *f = *state;
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = open_store(f);
     struct record *mark = &(struct record){ .kind = REC_MARK };
     expect(store_apply(store, &mark, 1, &err), ERR_OK);
@@ -269,9 +267,8 @@ static void test_a_commit_without_changes_checks_the_lease(void **state)
     store_close(store);
 }
 
-static void count_segment(void *ctx, const char *dir, const char *name)
+static void count_segment(void *ctx, const char *, const char *name)
 {
-    UNUSED(dir);
     *(size_t *)ctx += strncmp(name, "segment", 7) == 0 ? 1 : 0;
 }
 
@@ -279,7 +276,7 @@ static void test_compaction_keeps_the_journal_short(void **state)
 {
     const struct fixture *f = *state;
     const uint32_t rounds = 2 * JOURNAL_SEGMENTS_MAX + 3;
-    struct err err = { 0 };
+    struct err err = {};
     size_t segments = 0;
     for (uint32_t key = 1; key <= rounds; key++) {
         struct store *store = open_store(f);
@@ -296,7 +293,7 @@ static void test_compaction_keeps_the_journal_short(void **state)
 static void test_large_transactions_and_checkpoints(void **state)
 {
     const struct fixture *f = *state;
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = open_store(f);
     expect(db_exec(&store->db, "PRAGMA cache_size = 10", &err), ERR_OK);
     for (uint32_t key = 1; key <= 4; key++) {
@@ -311,7 +308,7 @@ static void test_large_transactions_and_checkpoints(void **state)
 static void test_a_replica_knows_that_it_is_outdated(void **state)
 {
     const struct fixture *f = *state;
-    struct err err = { 0 };
+    struct err err = {};
     struct store_reader *reader = NULL;
     store_close(open_store(f));
     expect(store_reader_open(f->home, &reader, &err), ERR_OK);
@@ -331,7 +328,7 @@ static void test_a_replica_knows_that_it_is_outdated(void **state)
 static void test_a_short_segment_is_an_error(void **state)
 {
     const struct fixture *f = *state;
-    struct err err = { 0 };
+    struct err err = {};
     struct lease_state lease;
     struct store *store = open_store(f);
     expect(commit_sweep(store, 1, 1, &err), ERR_OK);
@@ -343,12 +340,11 @@ static void test_a_short_segment_is_an_error(void **state)
     assert_non_null(strstr(err.msg, "ends early"));
 }
 
-static void test_a_taken_name_does_not_block_working_copies(void **state)
+static void test_a_taken_name_does_not_block_working_copies(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct work_dir work = { .path = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&dir);
     AUTO_FREE char *taken = mem_printf("%s/winnow-%ld", dir.path, (long)geteuid());
     AUTO_FREE char *next = mem_printf("%s.1/", taken);

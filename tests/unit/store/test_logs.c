@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 
 #define TEXT_BYTES ((size_t)3 * (size_t)LOG_HEAD_BYTES)
@@ -47,9 +48,8 @@ static void check_text(struct store *store, const char *text, size_t len)
     assert_memory_equal(got, text + LOG_HEAD_BYTES - 3, 6);
 }
 
-static void test_pieces_of_any_length(void **state)
+static void test_pieces_of_any_length(void **)
 {
-    UNUSED(state);
     AUTO_FREE char *text = mem_alloc(TEXT_BYTES + 1);
     for (size_t i = 0; i < TEXT_BYTES; i++) {
         text[i] = (char)('a' + i % 26 + (i / 1000) % 3);
@@ -59,13 +59,13 @@ static void test_pieces_of_any_length(void **state)
         struct rng rng = rng_stream(seed, 0, STR_LIT("logs"), RNG_TEST);
         struct records *records = mem_alloc(sizeof *records);
         struct store *store = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         tmpdir_init(&dir);
         assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
         add_home(store, records);
         for (size_t at = 0; at < TEXT_BYTES;) {
             size_t to = at + 1 + (size_t)rng_below(&rng, 9000);
-            to = to < TEXT_BYTES ? to : TEXT_BYTES;
+            to = MIN_OF(to, TEXT_BYTES);
             size_t back = (size_t)rng_below(&rng, at + 1); /* sent again from here */
             put_piece(store, text, back, to);
             at = to;
@@ -81,13 +81,12 @@ static void test_pieces_of_any_length(void **state)
     }
 }
 
-static void test_a_gap_is_left_out(void **state)
+static void test_a_gap_is_left_out(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct records *records = mem_alloc(sizeof *records);
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&dir);
     assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
     add_home(store, records);
@@ -100,13 +99,12 @@ static void test_a_gap_is_left_out(void **state)
 }
 
 /* The beginning and the end stay where they were, also when it goes on growing. */
-static void test_a_long_log_loses_its_middle(void **state)
+static void test_a_long_log_loses_its_middle(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct records *records = mem_alloc(sizeof *records);
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     const size_t piece = (size_t)64 * 1024;
     const size_t len = 32 * piece;
     AUTO_FREE char *text = mem_alloc(len + 1);
@@ -141,13 +139,12 @@ static void test_a_long_log_loses_its_middle(void **state)
 }
 
 /* Of old ones the beginning stays, and how they failed. */
-static void test_old_logs_are_freed(void **state)
+static void test_old_logs_are_freed(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     struct records *records = mem_alloc(sizeof *records);
     struct store *store = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     const size_t len = 8 * (size_t)LOG_END_BYTES;
     const struct attempt_key second = { 1, 0, 2 };
     const struct attempt_key third = { 1, 0, 3 };

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "core/continuation.h"
 #include "store/store_internal.h"
 
 #define TRIALS_MADE  40
@@ -152,7 +153,8 @@ static void do_step(struct model *model)
 struct check {
     const struct model *model;
     size_t at; /* next record of the model to meet */
-    uint64_t points[TRIALS_MADE];
+    uint64_t points[TRIALS_MADE][ATTEMPTS_CAP + 1];
+    bool was_interrupted[TRIALS_MADE]; /* so its next attempt may continue the curve */
     bool marked[TRIALS_MADE];
 };
 
@@ -161,16 +163,17 @@ static bool is_kept(enum record_kind kind)
     return kind != REC_POINTS && kind != REC_NOTES && kind != REC_LOG;
 }
 
-static enum err_code meet(void *ctx, const struct record *record, struct err *err)
+static enum err_code meet(void *ctx, const struct record *record, struct err *)
 {
-    UNUSED(err);
     struct check *check = ctx;
     const struct records *records = &check->model->records;
     uint32_t number = record->key.trial;
     if (record->kind == REC_POINTS) {
-        assert_int_equal(record->key.attempt, check->model->trials[number].attempt);
-        assert_int_equal(record->as.points.first_seq, check->points[number] + 1);
-        check->points[number] += record->as.points.len;
+        uint64_t *points = &check->points[number][record->key.attempt];
+        assert_true(record->key.attempt == check->model->trials[number].attempt
+                    || check->was_interrupted[number]);
+        assert_int_equal(record->as.points.first_seq, *points + 1);
+        *points += record->as.points.len;
         return ERR_OK;
     }
     if (record->kind == REC_MARK) {
@@ -178,12 +181,15 @@ static enum err_code meet(void *ctx, const struct record *record, struct err *er
         assert_true(trial->live);
         assert_int_equal(record->key.attempt, trial->attempt);
         assert_int_equal(record->seq, trial->seq);
-        assert_int_equal(check->points[number], trial->points);
+        assert_int_equal(check->points[number][trial->attempt], trial->points);
         check->marked[number] = true;
         return ERR_OK;
     }
     while (check->at < records->len && !is_kept(records->items[check->at]->kind)) {
         check->at++;
+    }
+    if (record->kind == REC_ENDED && ended_is_interruption(&record->as.ended)) {
+        check->was_interrupted[number] = true;
     }
     assert_true(check->at < records->len);
     assert_record_eq(record, records->items[check->at++]);
@@ -192,7 +198,7 @@ static enum err_code meet(void *ctx, const struct record *record, struct err *er
 
 static void check_replay(struct store *store, const struct model *model)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct check check = { .model = model };
     assert_ok(store_replay(store, meet, &check, &err), &err);
     while (check.at < model->records.len
@@ -210,7 +216,7 @@ static void check_trial(struct store_reader *reader,
                         const json_t *trial,
                         uint32_t number)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(json_integer_value(json_object_get(trial, "number")), number);
     assert_string_equal(json_string_value(json_object_get(trial, "state")),
                         trial_state_name(want->state));
@@ -241,7 +247,7 @@ static void check_trial(struct store_reader *reader,
 
 static void check_queries(const char *home, const struct model *model)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store_reader *reader = NULL;
     assert_ok(store_reader_open(home, &reader, &err), &err);
     AUTO_JSON json_t *args = json_pack("{s:s}", "sweep", "last");
@@ -261,7 +267,7 @@ static void run_seed(uint64_t seed)
 {
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     AUTO_FREE char *home = mem_strdup(tmpdir_path(&dir, "home"));
     struct model *model = mem_alloc(sizeof *model);
@@ -292,9 +298,8 @@ static void run_seed(uint64_t seed)
     mem_free(model);
 }
 
-static void test_store_agrees_with_the_model(void **state)
+static void test_store_agrees_with_the_model(void **)
 {
-    UNUSED(state);
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         print_message("seed %d\n", (int)seed);
         run_seed(seed);

@@ -21,7 +21,7 @@ static unsigned mode_of(struct tmpdir *dir, const char *name)
 
 static void make_store(const char *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct records *records = mem_alloc(sizeof *records);
     records_init(records);
@@ -37,12 +37,11 @@ static void make_store(const char *home)
     mem_free(records);
 }
 
-static void test_new_home_is_private_and_keeps_its_id(void **state)
+static void test_new_home_is_private_and_keeps_its_id(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     const char *home = tmpdir_path(&dir, "deep/home");
     assert_ok(store_open(home, &store, &err), &err);
@@ -61,12 +60,11 @@ static void test_new_home_is_private_and_keeps_its_id(void **state)
     store_close(NULL);
 }
 
-static void test_pragmas_are_the_measured_ones(void **state)
+static void test_pragmas_are_the_measured_ones(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     int64_t value = 0;
     assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
@@ -83,12 +81,11 @@ static void test_pragmas_are_the_measured_ones(void **state)
     store_close(store);
 }
 
-static void test_locked_home_names_the_holder(void **state)
+static void test_locked_home_names_the_holder(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     const char *home = tmpdir_path(&dir, "home");
     assert_ok(store_open(home, &store, &err), &err);
@@ -96,7 +93,7 @@ static void test_locked_home_names_the_holder(void **state)
     assert_int_equal(pipe(pipe_fds), 0);
     pid_t child = fork();
     if (child == 0) {
-        struct err inner = { 0 };
+        struct err inner = {};
         struct store *second = NULL;
         enum err_code code = store_open(home, &second, &inner);
         ssize_t n = write(pipe_fds[1], &inner, sizeof inner);
@@ -115,12 +112,11 @@ static void test_locked_home_names_the_holder(void **state)
     store_close(store);
 }
 
-static void test_newer_schema_names_both_versions(void **state)
+static void test_newer_schema_names_both_versions(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct store_reader *reader = NULL;
     const char *home = tmpdir_path(&dir, "home");
@@ -138,16 +134,15 @@ static void test_newer_schema_names_both_versions(void **state)
 
 static void put_file(const char *path, const char *bytes, size_t len)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_write_atomic(path, bytes, len, 0600, &err), &err);
 }
 
-static void test_garbage_is_corrupt(void **state)
+static void test_garbage_is_corrupt(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct store_reader *reader = NULL;
     char bytes[5000];
@@ -160,12 +155,11 @@ static void test_garbage_is_corrupt(void **state)
     assert_code(store_reader_open(home, &reader, &err), ERR_CORRUPT);
 }
 
-static void test_foreign_database_is_refused_untouched(void **state)
+static void test_foreign_database_is_refused_untouched(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     const char *home = tmpdir_path(&dir, "home");
     struct db other;
@@ -184,12 +178,11 @@ static void test_foreign_database_is_refused_untouched(void **state)
     assert_int_equal(tables, 1);
 }
 
-static void test_truncated_is_corrupt(void **state)
+static void test_truncated_is_corrupt(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     const char *home = tmpdir_path(&dir, "home");
     make_store(home);
@@ -198,12 +191,11 @@ static void test_truncated_is_corrupt(void **state)
     assert_non_null(strstr(err.msg, "damaged"));
 }
 
-static void test_damaged_page_is_found_by_the_audit(void **state)
+static void test_damaged_page_is_found_by_the_audit(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store_reader *reader = NULL;
     const char *home = tmpdir_path(&dir, "home");
     make_store(home);
@@ -224,12 +216,11 @@ static void test_damaged_page_is_found_by_the_audit(void **state)
     store_reader_close(reader);
 }
 
-static void test_missing_home(void **state)
+static void test_missing_home(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store_reader *reader = NULL;
     assert_code(store_reader_open(tmpdir_path(&dir, "none"), &reader, &err),
                 ERR_NOTFOUND);
@@ -251,7 +242,7 @@ static char *describe(struct tmpdir *dir, const char *home)
         " FROM sqlite_schema UNION ALL SELECT key || length(value) FROM meta"
         " UNION ALL SELECT id || name || length(created_ms) FROM experiments"
         " UNION ALL SELECT id || name FROM subjects ORDER BY 1)";
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct db db;
     struct stmt row;
@@ -267,12 +258,11 @@ static char *describe(struct tmpdir *dir, const char *home)
     return text;
 }
 
-static void test_new_store_equals_a_migrated_one(void **state)
+static void test_new_store_equals_a_migrated_one(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct db db;
     assert_int_equal(mkdir(tmpdir_path(&dir, "old"), 0700), 0);
     put_file(tmpdir_path(&dir, "old/store.db"), "", 0);
@@ -288,12 +278,11 @@ static void test_new_store_equals_a_migrated_one(void **state)
     assert_string_equal(created, migrated);
 }
 
-static void test_linked_database_is_refused(void **state)
+static void test_linked_database_is_refused(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     assert_int_equal(mkdir(tmpdir_path(&dir, "home"), 0700), 0);
     assert_int_equal(symlink("../other", tmpdir_path(&dir, "home/store.db")), 0);
@@ -314,12 +303,11 @@ static bool is_locked_for_others(const char *path)
     return status == 0;
 }
 
-static void test_a_reader_keeps_its_locks(void **state)
+static void test_a_reader_keeps_its_locks(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct store_reader *reader = NULL;
     struct db unshared;
@@ -339,12 +327,11 @@ static void test_a_reader_keeps_its_locks(void **state)
 }
 
 /* On a full disk, a reader can create the empty WAL but not the shared memory. */
-static void test_an_unshared_reader_leaves_the_wal(void **state)
+static void test_an_unshared_reader_leaves_the_wal(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct store *store = NULL;
     struct db unshared;
     make_store(tmpdir_path(&dir, "home"));

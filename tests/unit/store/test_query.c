@@ -49,7 +49,7 @@ static void build_trials(struct records *records)
 static int setup(void **state)
 {
     struct home *home = mem_alloc(sizeof *home);
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&home->dir);
     struct records *records = mem_alloc(sizeof *records);
     records_init(records);
@@ -85,7 +85,7 @@ static int teardown(void **state)
 static json_t *ask(void **state, const char *verb, const char *args_text)
 {
     struct home *home = *state;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = NULL;
     json_t *answer = NULL;
     assert_ok(json_parse(args_text, strlen(args_text), &args, &err), &err);
@@ -107,7 +107,7 @@ static void expect_error(void **state,
                          const char *message)
 {
     struct home *home = *state;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_JSON json_t *args = NULL;
     json_t *answer = NULL;
     assert_ok(json_parse(args_text, strlen(args_text), &args, &err), &err);
@@ -392,7 +392,7 @@ static void test_usage(void **state)
 static void test_audit_finds_nothing(void **state)
 {
     struct home *home = *state;
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf findings = STRBUF_INIT(10000);
     assert_ok(store_audit(home->reader, &findings, &err), &err);
     assert_string_equal(strbuf_cstr(&findings), "");
@@ -475,7 +475,7 @@ static void test_refused_searches(void **state)
     };
     const struct home *home = *state;
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        struct err err = { 0 };
+        struct err err = {};
         AUTO_JSON json_t *args = NULL;
         json_t *answer = NULL;
         assert_ok(json_parse(table[i].args, strlen(table[i].args), &args, &err), &err);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/rng.h"
 #include "store/query/query.h"
@@ -79,7 +80,7 @@ static int maybe_text(struct home *home)
 
 static void exec(struct home *home, const char *sql)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(db_exec(&home->store->db, sql, &err), &err);
 }
 
@@ -127,7 +128,7 @@ static void bind_text_or_null(struct stmt *stmt, int text)
 
 static void insert_run(struct home *home, const struct model *run)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct stmt stmt;
     uint8_t uuid[16];
     uuid_from_hex(run->id.hex, uuid);
@@ -157,7 +158,7 @@ static void insert_run(struct home *home, const struct model *run)
 
 static int64_t name_key(struct home *home, const char *name)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int64_t key = names_key(home->store, name);
     assert_ok(db_end(&home->store->db, &err), &err);
     return key;
@@ -166,7 +167,7 @@ static int64_t name_key(struct home *home, const char *name)
 static void
 put_tag(struct home *home, uint64_t run, const char *name, const char *value)
 {
-    struct err err = { 0 };
+    struct err err = {};
     int64_t key = name_key(home, name);
     struct stmt *stmt = stmt_use(&home->store->db, SQL_TAG_PUT);
     bind_u64(stmt, run);
@@ -182,7 +183,7 @@ static void insert_data(struct home *home, const struct model *run)
     }
     for (int i = 0; i < NAMES; i++) {
         struct stmt stmt;
-        struct err err = { 0 };
+        struct err err = {};
         if (run->params[i] != MISSING) {
             int64_t key = name_key(home, param_names[i]);
             struct stmt *put = stmt_use(&home->store->db, SQL_PARAM_INSERT);
@@ -222,7 +223,7 @@ static void insert_data(struct home *home, const struct model *run)
 static int setup(void **state)
 {
     struct home *home = mem_alloc(sizeof *home);
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&home->dir);
     home->rng = rng_stream(11, 0, STR_LIT("search"), RNG_TEST);
     assert_ok(store_open(tmpdir_path(&home->dir, "home"), &home->store, &err), &err);
@@ -631,7 +632,7 @@ static bool check_way(struct home *home,
     AUTO_FREE char *token = NULL;
     do {
         AUTO_SEARCH_PAGE struct search_page page = { .token = NULL };
-        struct err err = { 0 };
+        struct err err = {};
         search->token = token;
         search_run(&home->reader->db, search, &page);
         enum err_code code = db_end(&home->reader->db, &err);
@@ -664,7 +665,7 @@ static void check_set(struct home *home,
                       const struct model **expected,
                       size_t len)
 {
-    struct err err = { 0 };
+    struct err err = {};
     const struct model *frame[RUNS];
     AUTO_RUN_SET struct run_set set = { .span = 0 };
     AUTO_SEARCH_PAGE struct search_page page = { .token = NULL };
@@ -677,8 +678,7 @@ static void check_set(struct home *home,
     size_t offset = (size_t)below(home, (int)len + 1);
     search_set_page(&home->reader->db, search, &set, offset, NULL, &page);
     assert_ok(db_end(&home->reader->db, &err), &err);
-    assert_int_equal(page.runs.len,
-                     len - offset < search->max ? len - offset : search->max);
+    assert_int_equal(page.runs.len, MIN_OF(len - offset, search->max));
     for (size_t i = 0; i < page.runs.len; i++) {
         assert_int_equal(page.runs.ptr[i], expected[offset + i]->key);
     }
@@ -708,7 +708,7 @@ static void all_ways_agree_with_a_slow_look(void **state)
         AUTO_STRBUF struct strbuf order_text = STRBUF_INIT(10000);
         struct ask asks[3];
         int asks_len = below(home, 4);
-        struct err err = { 0 };
+        struct err err = {};
         for (int i = 0; i < asks_len; i++) {
             strbuf_adds(&text, i > 0 ? " AND " : "");
             draw_ask(home, &asks[i], &text);

@@ -21,7 +21,7 @@ struct home {
 
 static void home_init(struct home *home)
 {
-    struct err err = { 0 };
+    struct err err = {};
     *home = (struct home){ .now_ms = T0_MS,
                            .last_run = 1000,
                            .out = STRBUF_INIT((size_t)1 << 26) };
@@ -42,13 +42,13 @@ static void home_fini(struct home *home)
 /* Asks as a client does; the answer's JSON, or "CODE: words". Valid until the next. */
 static const char *ask(struct home *home, enum endpoint_id endpoint, const char *json)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct track_op *op = mem_alloc(sizeof *op);
     op->endpoint = endpoint;
     op->who = principal_make(PRINCIPAL_OWNER, NULL);
     op->time_ms = ++home->now_ms;
     op->run_key = ++home->last_run;
-    uint8_t bytes[16] = { 0 };
+    uint8_t bytes[16] = {};
     memcpy(bytes, &op->run_key, sizeof op->run_key);
     op->run_id = run_id_from_bytes(bytes);
     strbuf_reset(&home->out);
@@ -112,11 +112,10 @@ static size_t count_of(const char *text, const char *part)
 
 /* ---- experiments ---- */
 
-static void experiments_live_and_die(void **state)
+static void experiments_live_and_die(void **)
 {
     struct home home;
     char run[33];
-    UNUSED(state);
     home_init(&home);
     assert_has(ask(&home, EP_EXPERIMENT_GET, "{\"experiment_id\": \"0\"}"),
                "\"Default\"");
@@ -151,11 +150,10 @@ static void experiments_live_and_die(void **state)
 
 /* ---- runs ---- */
 
-static void runs_take_what_is_logged(void **state)
+static void runs_take_what_is_logged(void **)
 {
     struct home home;
     char run[33];
-    UNUSED(state);
     home_init(&home);
     make_run(&home,
              "{\"run_name\": \"first\", \"start_time\": 5, \"user_id\": \"ann\"}", run);
@@ -184,11 +182,10 @@ static void runs_take_what_is_logged(void **state)
     home_fini(&home);
 }
 
-static void points_are_kept_once(void **state)
+static void points_are_kept_once(void **)
 {
     struct home home;
     char run[33];
-    UNUSED(state);
     home_init(&home);
     make_run(&home, "{}", run);
     for (int again = 0; again < 2; again++) {
@@ -228,13 +225,12 @@ static void log_values(struct home *home, const char *run, int from, int to)
 }
 
 /* So many that some share the number by which points are told apart. */
-static void batches_are_kept_once(void **state)
+static void batches_are_kept_once(void **)
 {
     struct home home;
     char run[33];
-    struct err err = { 0 };
+    struct err err = {};
     int64_t count = 0;
-    UNUSED(state);
     home_init(&home);
     make_run(&home, "{}", run);
     for (int again = 0; again < 2; again++) {
@@ -251,12 +247,11 @@ static void batches_are_kept_once(void **state)
     home_fini(&home);
 }
 
-static void plots_get_fewer_points(void **state)
+static void plots_get_fewer_points(void **)
 {
     struct home home;
     char a[33];
     char b[33];
-    UNUSED(state);
     home_init(&home);
     make_run(&home, "{}", a);
     make_run(&home, "{}", b);
@@ -283,7 +278,7 @@ static void plots_get_fewer_points(void **state)
     home_fini(&home);
 }
 
-static void datasets_and_models_belong_to_runs(void **state)
+static void datasets_and_models_belong_to_runs(void **)
 {
     static const char data[] =
         "\"datasets\": [{\"tags\": [{\"key\": \"mlflow.data.context\", \"value\": "
@@ -295,7 +290,6 @@ static void datasets_and_models_belong_to_runs(void **state)
         " \\\"utc_time_created\\\": \\\"x\\\", \\\"run_id\\\": \\\"r\\\"}\"";
     struct home home;
     char run[33];
-    UNUSED(state);
     home_init(&home);
     make_run(&home, "{}", run);
     assert_string_equal(ask_of(&home, EP_RUN_LOG_INPUTS, run, data), "{}");
@@ -315,11 +309,10 @@ static void datasets_and_models_belong_to_runs(void **state)
     home_fini(&home);
 }
 
-static void parameters_are_written_once(void **state)
+static void parameters_are_written_once(void **)
 {
     struct home home;
     char run[33];
-    UNUSED(state);
     home_init(&home);
     make_run(&home, "{}", run);
     assert_string_equal(
@@ -347,14 +340,13 @@ static void parameters_are_written_once(void **state)
     home_fini(&home);
 }
 
-static void deleting_takes_children_along(void **state)
+static void deleting_takes_children_along(void **)
 {
     struct home home;
     char parent[33];
     char child[33];
     char grandchild[33];
     char other[33];
-    UNUSED(state);
     home_init(&home);
     make_run(&home, "{}", parent);
     AUTO_FREE char *below = mem_printf(
@@ -376,11 +368,10 @@ static void deleting_takes_children_along(void **state)
 }
 
 /* A sweep's runs answer to their ids; their state stays the engine's. */
-static void trials_are_runs(void **state)
+static void trials_are_runs(void **)
 {
     struct home home;
     struct records records;
-    UNUSED(state);
     home_init(&home);
     records_init(&records);
     add_session(&records);
@@ -411,11 +402,10 @@ static void trials_are_runs(void **state)
     home_fini(&home);
 }
 
-static void models_have_versions_stages_and_aliases(void **state)
+static void models_have_versions_stages_and_aliases(void **)
 {
     static const char source[] = "{\"name\": \"m\", \"source\": \"runs:/x/model\"}";
     struct home home;
-    UNUSED(state);
     home_init(&home);
     assert_has(ask(&home, EP_MODEL_CREATE, "{\"name\": \"m\"}"), "\"name\": \"m\"");
     assert_has(ask(&home, EP_MODEL_CREATE, "{\"name\": \"m\"}"), "already exists");
@@ -456,12 +446,11 @@ static void models_have_versions_stages_and_aliases(void **state)
     home_fini(&home);
 }
 
-static void stages_are_asked_for_and_approved(void **state)
+static void stages_are_asked_for_and_approved(void **)
 {
     static const char to_production[] = "{\"name\": \"m\", \"version\": 1, \"stage\": "
                                         "\"Production\", \"comment\": \"ok\"}";
     struct home home;
-    UNUSED(state);
     home_init(&home);
     ask(&home, EP_MODEL_CREATE, "{\"name\": \"m\"}");
     ask(&home, EP_VERSION_CREATE, "{\"name\": \"m\", \"source\": \"s3://b/m\"}");
@@ -480,10 +469,9 @@ static void stages_are_asked_for_and_approved(void **state)
     home_fini(&home);
 }
 
-static void models_and_experiments_are_searched(void **state)
+static void models_and_experiments_are_searched(void **)
 {
     struct home home;
-    UNUSED(state);
     home_init(&home);
     for (int i = 0; i < 5; i++) {
         AUTO_FREE char *model = mem_printf(
@@ -522,10 +510,9 @@ static void models_and_experiments_are_searched(void **state)
 }
 
 /* What `winnow import` says twice is there once, and is no run of ours. */
-static void other_stores_are_taken_over(void **state)
+static void other_stores_are_taken_over(void **)
 {
     struct home home;
-    UNUSED(state);
     home_init(&home);
     static const char run[] =
         "{\"run_id\": \"0123456789abcdef0123456789abcdef\", \"experiment_id\": \"7\","
@@ -561,7 +548,7 @@ static void other_stores_are_taken_over(void **state)
     home_fini(&home);
 }
 
-static void wrong_requests_say_why(void **state)
+static void wrong_requests_say_why(void **)
 {
     static const struct {
         enum endpoint_id endpoint;
@@ -591,7 +578,6 @@ static void wrong_requests_say_why(void **state)
         { EP_MODEL_CREATE, "{\"name\": \"a/b\"}", "Invalid model name" },
     };
     struct home home;
-    UNUSED(state);
     home_init(&home);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         assert_has(ask(&home, cases[i].endpoint, cases[i].json), cases[i].answer);
@@ -599,13 +585,12 @@ static void wrong_requests_say_why(void **state)
     home_fini(&home);
 }
 
-static void children_may_be_stored_before_their_parent(void **state)
+static void children_may_be_stored_before_their_parent(void **)
 {
     static const char child[] = "11111111111111111111111111111111";
     static const char parent[] = "22222222222222222222222222222222";
     struct home home;
-    struct err err = { 0 };
-    UNUSED(state);
+    struct err err = {};
     home_init(&home);
     AUTO_FREE char *nested =
         mem_printf("\"experiment_id\": \"0\", \"tags\": [{\"key\": "

@@ -40,7 +40,7 @@ static int setup(void **state)
 {
     struct home *home = mem_alloc(sizeof *home);
     AUTO_FREE struct records *records = mem_alloc(sizeof *records);
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&home->dir);
     const char *path = tmpdir_path(&home->dir, "home");
     assert_ok(store_open(path, &home->store, &err), &err);
@@ -80,7 +80,7 @@ static bool is_among(const char *name, const char *const *names, size_t len)
 static int64_t count_rows(struct store_reader *reader, const char *table)
 {
     AUTO_FREE char *sql = mem_printf("SELECT count(*) FROM %s", table);
-    struct err err = { 0 };
+    struct err err = {};
     int64_t rows = -1;
     assert_ok(db_number(&reader->db, sql, &rows, &err), &err);
     return rows;
@@ -116,15 +116,18 @@ static void it_is_closed_by_default(void **state)
 }
 
 /* LOGGED_MODEL_VERSION matches a digest in hidden rows, and returns a visible model.
- * DELETIONS only invalidates caches. */
-static void only_known_statements_bypass_the_views(void **state)
+ * DELETIONS only invalidates caches. PIN_* run on the writer, PACKAGE_SWEEPS only
+ * decides on access, and query_setup.c filters the values of CONFIG_OF_*. */
+static void only_known_statements_bypass_the_views(void **)
 {
-    static const char *const known[] = { "TABLE_NAMES",          "EXPERIMENT_OF_RUN",
-                                         "EXPERIMENT_OF_SWEEP",  "EVENT_LAST",
-                                         "EVENT_TIME",           "EVENT_MARK",
-                                         "SWEEP_STATES",         "DATASETS_OF",
-                                         "LOGGED_MODEL_VERSION", "DELETIONS" };
-    UNUSED(state);
+    static const char *const known[] = {
+        "TABLE_NAMES",         "EXPERIMENT_OF_RUN", "EXPERIMENT_OF_SWEEP",
+        "EVENT_LAST",          "EVENT_TIME",        "EVENT_MARK",
+        "SWEEP_STATES",        "DATASETS_OF",       "LOGGED_MODEL_VERSION",
+        "DELETIONS",           "PIN_FILES",         "PIN_COPY",
+        "PACKAGE_SWEEPS",      "CONFIG_OF_RUN",     "CONFIG_OF_FIRST_CHILD",
+        "CONFIG_OF_LAST_CHILD"
+    };
     for (size_t i = 0; i < ARRAY_LEN(statements); i++) {
         const char *text = statements[i].text;
         if ((strstr(text, "main.") != NULL || strstr(text, " v_") != NULL)

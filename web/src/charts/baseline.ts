@@ -3,12 +3,10 @@
 import { field } from "../address";
 import { get } from "../api";
 import { nameOf } from "../experiments/columns";
-import { usePolled } from "../load";
+import { useLoad } from "../load";
 import type { RunDetails } from "../types";
-import { counted, isRunning, lineId, runsOf } from "./runs";
+import { counted, lineId, runsOf } from "./runs";
 import type { ChartRuns, Line } from "./runs";
-
-const LIVE_MS = 3000;
 
 interface Baseline extends ChartRuns {
   id: string;
@@ -26,8 +24,7 @@ async function loadBaseline(id: string, signal: AbortSignal): Promise<Baseline> 
 
 export function useBaseline(): Baseline | undefined {
   const id = field("baseline");
-  const { data } = usePolled(id === "" ? undefined : (signal) => loadBaseline(id, signal), [id],
-    ({ runs }) => (runs.some(isRunning) ? LIVE_MS : 0));
+  const { data } = useLoad(id === "" ? undefined : (signal) => loadBaseline(id, signal), [id]);
   return data?.id === id ? data : undefined;
 }
 

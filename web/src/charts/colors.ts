@@ -2,10 +2,12 @@
 // The colours of runs and groups, which are remembered in this browser. A run gets another colour
 // only when it appears next to one that has the same, and a free colour is left.
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import { field, itemsOf, replaceFields } from "../address";
 import { recall, remember } from "../memory";
 import { SERIES, seriesColor } from "../ui";
 
 const REMEMBERED_MAX = 1000;
+const LINKED_MAX = 50;
 
 /** The index of each line's colour, by the line's id. */
 const assigned = new Map<string, number>();
@@ -17,18 +19,18 @@ function hashOf(id: string): number {
   return id.split("").reduce((hash, one) => (31 * hash + one.charCodeAt(0)) % 65_521, 0);
 }
 
-/** `fixed` are on the screen already. */
-function assign(newcomers: string[], fixed: Set<string>): void {
-  const stored = recall("colors");
-  const taken = [...fixed].map((id) => assigned.get(id));
+/** `taken` are on the screen already. `wish` is the colour that a line has had, if any. */
+function choose(newcomers: string[], taken: (number | undefined)[],
+                wish: (id: string) => unknown): Map<string, number> {
+  const chosen = new Map<string, number>();
   const uses = (index: number): number => taken.filter((other) => other === index).length;
   const take = (id: string, index: number): void => {
-    assigned.set(id, index);
+    chosen.set(id, index);
     taken.push(index);
   };
   const unplaced: [string, number | undefined][] = [];
   for (const id of newcomers) {
-    const index = Number(stored.get(id) ?? assigned.get(id));
+    const index = Number(wish(id));
     const former = Number.isInteger(index) && index >= 0 && index < SERIES ? index : undefined;
     if (former !== undefined && uses(former) === 0) {
       take(id, former);
@@ -41,7 +43,30 @@ function assign(newcomers: string[], fixed: Set<string>): void {
       .reduce((best, index) => (uses(index) < uses(best) ? index : best));
     take(id, uses(rarest) === 0 ? rarest : former ?? rarest);
   }
+  return chosen;
+}
+
+const keyOf = (id: string): string => hashOf(id).toString(36);
+
+function assign(newcomers: string[], fixed: Set<string>): void {
+  const stored = recall("colors");
+  const linked = new Map(itemsOf(field("colors"))
+    .map((item) => item.split(".") as [string, string]));
+  choose(newcomers, [...fixed].map((id) => assigned.get(id)), (id) =>
+    linked.get(keyOf(id)) ?? stored.get(id) ?? assigned.get(id))
+    .forEach((index, id) => assigned.set(id, index));
   remember("colors", newcomers.map((id) => [id, String(assigned.get(id))]), REMEMBERED_MAX);
+}
+
+/** The URL has the colours if another browser would choose others. */
+function updateLink(): void {
+  const ids = [...new Set([...visible.values()].flat())];
+  const differ = [...choose(ids, [], () => undefined)].some(([id, i]) => assigned.get(id) !== i);
+  const colors = ids.slice(0, differ ? LINKED_MAX : 0)
+    .map((id) => `${keyOf(id)}.${assigned.get(id) ?? 0}`).join();
+  if (colors !== field("colors")) {
+    replaceFields({ colors });
+  }
 }
 
 /** Gives colours to the lines that a component and its children show; see `lineId`. */
@@ -53,6 +78,11 @@ export function useColors(ids: string[]): void {
     const newcomers = [...new Set(ids)].filter((id) => !before.has(id));
     if (newcomers.length > 0) {
       assign(newcomers, new Set([...visible.values()].flat().filter((id) => before.has(id))));
+    }
+  }, [ids.join()]);
+  useLayoutEffect(() => {
+    if (ids.length > 0) {
+      updateLink();
     }
   }, [ids.join()]);
   useLayoutEffect(() => () => visible.delete(owner), []);

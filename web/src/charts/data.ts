@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests the names of metrics and the curves of visible charts, and follows running runs.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Answer } from "../answer";
 import { get } from "../api";
-import { usePolled } from "../load";
+import { connection } from "../connection";
+import { SLOW_MS } from "../live";
+import { useLoad, useReloads } from "../load";
 import type { Metric } from "../run/metrics";
 import type { RunCurve } from "./points";
 import { isRunning } from "./runs";
@@ -15,8 +17,7 @@ const POINTS_MAX = 1000;
 const POINTS_MIN = 100;
 /** Of all runs in a chart. */
 const CHART_POINTS = 50_000;
-const CURVES_LIVE_MS = 1500;
-const NAMES_LIVE_MS = 3000;
+const CURVES_PAUSE_MS = 1500;
 
 /** Changes when a run ends, which may have reported more since the last request. */
 const versionOf = ({ run_id, outcome }: ChartRun): string => `${run_id} ${outcome}`;
@@ -43,10 +44,11 @@ export function useVisible(place: { current: HTMLElement | null }): boolean {
 
 /** The metrics of these runs, each with the most points that one of them has. */
 export function useMetricNames(runs: ChartRun[]): Answer<Map<string, number>> {
-  const cache = useRef(new Map<string, Metric[]>());
-  return usePolled(async (signal) => {
+  const age = useReloads(SLOW_MS); // clients can log to a run that has ended
+  const cache = useMemo(() => new Map<string, Metric[]>(), [age]);
+  return useLoad(async (signal) => {
     const lists = await Promise.all(runs.map(async (run) => {
-      const known = isRunning(run) ? undefined : cache.current.get(versionOf(run));
+      const known = isRunning(run) ? undefined : cache.get(versionOf(run));
       const metrics = known ?? await get<Metric[]>(`runs/${run.run_id}/metrics`, {}, signal)
         .catch((error: unknown) => { // a report has only some runs
           if (window.winnowReport === undefined) {
@@ -54,7 +56,7 @@ export function useMetricNames(runs: ChartRun[]): Answer<Map<string, number>> {
           }
           return [];
         });
-      cache.current.set(versionOf(run), metrics);
+      cache.set(versionOf(run), metrics);
       return metrics;
     }));
     const points = new Map<string, number>();
@@ -62,7 +64,7 @@ export function useMetricNames(runs: ChartRun[]): Answer<Map<string, number>> {
       points.set(key, Math.max(count, points.get(key) ?? 0));
     }
     return points;
-  }, [runs.map(versionOf).join()], runs.some(isRunning) ? NAMES_LIVE_MS : 0);
+  }, [runs.map(versionOf).join(), age]);
 }
 
 /** By metric, then by the id of the run. */
@@ -83,11 +85,12 @@ export async function fetchCurves(runs: ChartRun[], fields: Record<string, strin
 export function useCurves(runs: ChartRun[], metrics: string[], steps: [number, number] | undefined,
                           visible: boolean): Answer<Curves> {
   const cache = useRef(new Map<string, RunCurve>());
+  const age = useReloads(SLOW_MS);
   const points = Math.max(POINTS_MIN,
     POINTS_MAX / Math.ceil(runs.length * POINTS_MAX / CHART_POINTS) | 0);
   const range = steps && { from_step: Math.floor(steps[0]), to_step: Math.ceil(steps[1]) };
   const keyOf = (run: ChartRun, metric: string): string =>
-    JSON.stringify([versionOf(run), metric, points, range]);
+    JSON.stringify([versionOf(run), metric, points, range, age]);
   const load = async (signal: AbortSignal): Promise<Curves> => {
     const kept = new Map<string, RunCurve>();
     const entries = await Promise.all(metrics.map(async (key) => {
@@ -109,7 +112,9 @@ export function useCurves(runs: ChartRun[], metrics: string[], steps: [number, n
     cache.current = kept;
     return new Map(entries);
   };
-  return usePolled(visible ? load : undefined,
-    [visible, JSON.stringify([runs.map(versionOf), metrics, range])],
-    runs.some(isRunning) ? CURVES_LIVE_MS : 0);
+  // A chart that was scrolled away has no later chance to get its final curves.
+  const wanted = visible || (connection.value === "closing" && cache.current.size > 0);
+  return useLoad(wanted ? load : undefined,
+    [wanted, JSON.stringify([runs.map(versionOf), metrics, range]), age],
+    { pause: CURVES_PAUSE_MS });
 }

@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // The workspace for the runs below a sweep, matrix, parent or experiment, and for chosen runs.
 import type { JSX } from "preact";
-import { useMemo, useRef } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { field } from "../address";
 import { get } from "../api";
 import { nameOf } from "../experiments/columns";
 import { Failure } from "../failure";
-import { usePolled } from "../load";
+import { useLoad } from "../load";
 import type { RunDetails } from "../types";
 import { Card, Empty, Loading } from "../ui";
-import { isRunning, runsOf } from "./runs";
+import { runsOf } from "./runs";
 import type { ChartRun, ChartRuns } from "./runs";
 import { onlyHidden } from "./shown";
 import { Select, Workspace } from "./workspace";
-
-const LIVE_MS = 3000;
 
 const ORDERS = [["", "its result"], ["min min", "lowest minimum"], ["max max", "highest maximum"],
   ["last min", "lowest last value"], ["last max", "highest last value"]];
@@ -36,7 +34,6 @@ interface SubjectProps {
   of: string;
   /** The `metric`, `goal` and `filter` of the view around it. */
   fields: Record<string, string>;
-  live: boolean;
   /** The ids of the runs or trials to show instead of the best. */
   selected?: string[] | undefined;
   /** Names of parameters, the most important first. */
@@ -48,15 +45,15 @@ function showing(runs: ChartRun[], ids: string[] | undefined): ChartRun[] {
     ({ ...run, shown: ids.includes(run.run_id) || ids.includes(run.configuration.run_id) }));
 }
 
-export function SubjectCharts({ of, fields, live, selected, important }: SubjectProps):
+export function SubjectCharts({ of, fields, selected, important }: SubjectProps):
 JSX.Element {
   const [read = "", goal = ""] = field("using").split(" ");
   const chosen = field("rank") === "" ? fields
     : { filter: fields.filter ?? "", metric: field("rank") };
   const request = Object.fromEntries([...Object.entries(chosen), ["of", of], ["read", read],
     ["goal", goal]].filter(([, value]) => value !== "")) as Record<string, string>;
-  const { data, error } = usePolled((signal) => get<ChartRuns>("chart-runs", request, signal),
-    [JSON.stringify(request)], (last) => (live || last.runs.some(isRunning) ? LIVE_MS : 0));
+  const { data, error } = useLoad((signal) => get<ChartRuns>("chart-runs", request, signal),
+    [JSON.stringify(request)]);
   const runs = useMemo(() => showing(data?.runs ?? [], selected), [data, selected?.join()]);
   if (data === undefined) {
     return error === undefined ? <Card><Loading /></Card> : <Failure error={error} />;
@@ -78,12 +75,9 @@ JSX.Element {
 
 type Chosen = RunDetails & { label?: string; isParent?: boolean };
 
-export function RunCharts({ runs, live }: { runs: Chosen[]; live: boolean }): JSX.Element | null {
-  // The view around it renews the runs' metrics between polls.
-  const newest = useRef(runs);
-  newest.current = runs;
-  const { data, error } = usePolled(async (signal): Promise<ChartRuns> => {
-    const parts = await Promise.all(newest.current.map((run) =>
+export function RunCharts({ runs }: { runs: Chosen[] }): JSX.Element | null {
+  const { data, error } = useLoad(async (signal): Promise<ChartRuns> => {
+    const parts = await Promise.all(runs.map((run) =>
       runsOf(run, run.label ?? nameOf(run), signal)));
     const metric = parts.find((part) => part.metric !== undefined)?.metric;
     // Values of different metrics cannot be compared. The compared runs keep their positions.
@@ -92,8 +86,7 @@ export function RunCharts({ runs, live }: { runs: Chosen[]; live: boolean }): JS
     return { metric, runs: all.sort((a, b) => Number(b.shown) - Number(a.shown)),
       repeated_params: runs[0]?.repeated_params?.filter((name) =>
         runs.every((run) => run.repeated_params?.includes(name))) };
-  }, [JSON.stringify(runs.map(({ run_id, state, status }) => [run_id, state, status]))],
-  live ? LIVE_MS : 0);
+  }, [JSON.stringify(runs)]);
   return error !== undefined ? <Failure error={error} /> : data === undefined ? null : (
     <Workspace source={data} apart={runs.length === 1} order={() =>
       data.metric !== undefined && <p class="quiet">Values of {data.metric}</p>} />

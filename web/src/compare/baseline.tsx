@@ -3,13 +3,21 @@
 import type { JSX } from "preact";
 import { choose, field, linkTo } from "../address";
 import { nameOf } from "../experiments/columns";
-import { difference } from "../format";
+import { difference, rounded } from "../format";
 import type { Sweep } from "../types";
 
 export const PIN_ICON = "M6 2h4M6.5 2v4.5L4 9.5h8L9.5 6.5V2M8 9.5V14";
 
 /** A sweep, or a parent that may have no objective. */
-export type Objectives = Partial<Pick<Sweep, "metric" | "goal" | "objectives">>;
+export type Objectives = Partial<Pick<Sweep, "metric" | "goal" | "objectives" | "fidelity">>;
+
+/** Results of different levels of a fidelity are not compared, nor those of an unknown one. */
+export function sameLevel(parent: Objectives | undefined,
+                          ...params: (Record<string, unknown> | undefined)[]): boolean {
+  const name = parent?.fidelity?.parameter;
+  return name === undefined ||
+    params.every((one) => one?.[name] !== undefined && one[name] === params[0]?.[name]);
+}
 
 export function goalOf(parent: Objectives | undefined, metric: string): Sweep["goal"] | undefined {
   return (parent?.objectives ?? [parent]).find((one) => one?.metric === metric)?.goal;
@@ -27,8 +35,9 @@ Change | undefined {
   if (typeof value !== "number" || typeof baseline !== "number") {
     return undefined;
   }
-  const text = `(${difference(value - baseline)})`;
-  return goal === undefined || value === baseline ? { text }
+  const same = rounded(value) === rounded(baseline);
+  const text = `(${difference(same ? 0 : value - baseline)})`;
+  return goal === undefined || same ? { text }
     : { text, verdict: (value < baseline) === (goal === "min") ? "better" : "worse" };
 }
 

@@ -6,7 +6,7 @@ import { useState } from "preact/hooks";
 import { get } from "../api";
 import { own } from "../experiments/keys";
 import { Failure } from "../failure";
-import { useLoad } from "../load";
+import { ONCE, useLoad } from "../load";
 import { Card, Loading, useListing } from "../ui";
 import type { ComparedRun } from "./runs";
 
@@ -43,7 +43,7 @@ function Lines({ path, from, to }: Change): JSX.Element {
     return structuredPatch(path, path, was, is, "", "", { maxEditLength: CHANGED_LINES_MAX })
       ?.hunks.flatMap((hunk) => [`@@ line ${hunk.oldStart}`, ...hunk.lines]) ??
       [`More than ${CHANGED_LINES_MAX} lines differ.`];
-  }, [path, from.run_id, to.run_id]);
+  }, [path, from.run_id, to.run_id], ONCE);
   const kinds = { "+": "added", "-": "removed", "@": "quiet" };
   return data === undefined ? (error === undefined ? <Loading /> : <Failure error={error} />) : (
     <pre class="output diff" tabIndex={0} aria-label={`changes in ${path}`}>

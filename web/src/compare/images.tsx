@@ -9,12 +9,12 @@ import { Failure } from "../failure";
 import { ArtifactImage, findImages, listArtifacts, stepSlider } from "../files/images";
 import { imageAt, seriesOf } from "../files/series";
 import type { Series } from "../files/series";
-import { usePolled } from "../load";
+import { SLOW_MS } from "../live";
+import { useLoad } from "../load";
 import { Card, Swatch, useListing } from "../ui";
 import type { ComparedRun } from "./runs";
 
 const SERIES_SHOWN = 4;
-const LIVE_MS = 10_000;
 
 async function loadSeries(runs: string[], signal: AbortSignal): Promise<Series[]> {
   return seriesOf(await Promise.all(runs.map(async (run) =>
@@ -42,11 +42,11 @@ function SideBySide({ series, runs }: { series: Series; runs: ComparedRun[] }): 
   );
 }
 
-export function ComparedImages({ runs, search, live }:
-{ runs: ComparedRun[]; search: string; live: boolean }): JSX.Element | null {
+export function ComparedImages({ runs, search }:
+{ runs: ComparedRun[]; search: string }): JSX.Element | null {
   const ids = runs.map((run) => run.run_id);
-  const { data = [], error } = usePolled((signal) => loadSeries(ids, signal), [ids.join()],
-    live ? LIVE_MS : 0);
+  const { data = [], error } = useLoad((signal) => loadSeries(ids, signal), [ids.join()],
+    { pause: SLOW_MS });
   const found = data.filter(({ name }) => contains(name, search));
   const { shown, footer } = useListing(found, ({ name }) => name, "images", SERIES_SHOWN);
   return found.length === 0 && error === undefined ? null : (

@@ -6,11 +6,11 @@ import { lineColor } from "../charts/colors";
 import { lineId } from "../charts/runs";
 import { own } from "../experiments/keys";
 import { contains } from "../experiments/search";
-import { apart, byName, exact, span, time } from "../format";
+import { apart, byName, exact, rounded, span, time } from "../format";
 import { readingOf, SYSTEM } from "../run/metrics";
 import { Scroll } from "../scroll";
 import { StateBadge, stateOf, Swatch, useListing, Value } from "../ui";
-import { BaselinePin, changeOf, Difference, goalOf } from "./baseline";
+import { BaselinePin, changeOf, Difference, goalOf, sameLevel } from "./baseline";
 import type { ComparedRun } from "./runs";
 
 const ROWS = 100;
@@ -55,7 +55,10 @@ function MetricDifference({ runs, row: { name, values }, i }:
 { runs: ComparedRun[]; row: Omit<Row, "texts">; i: number }): JSX.Element | null {
   const at = runs.findIndex(isBaseline);
   const goal = runs.map(({ parent }) => goalOf(parent, name)).find((one) => one !== undefined);
-  return i === at ? null : <Difference change={changeOf(values[i], values[at], goal)} />;
+  const comparable = [runs[i], runs[at]].every((run) =>
+    sameLevel(run?.parent, runs[i]?.params, runs[at]?.params));
+  return i === at || !comparable ? null
+    : <Difference change={changeOf(values[i], values[at], goal)} />;
 }
 
 export interface TableProps {
@@ -79,15 +82,17 @@ interface SectionProps extends Pick<TableProps, "runs" | "search" | "all"> {
 export function Section(props: SectionProps): JSX.Element | null {
   const { runs, columns, search, all, title, format = apart, areMetrics = false } = props;
   const reference = Math.max(0, runs.findIndex(isBaseline));
-  const rows = rowsOf(columns, format).filter(({ name }) => contains(name, search));
+  const rows = rowsOf(columns, areMetrics ? (values) => format(values.map(rounded)) : format)
+    .filter(({ name }) => contains(name, search));
   const different = rows.filter(differs);
   const { shown, footer } = useListing(all ? rows : different, ({ name }) => name,
     title.toLowerCase(), ROWS);
   return rows.length === 0 ? null : (
     <tbody>
-      <tr class="section"><th scope="rowgroup" colSpan={columns.length + 1}>{title}{" "}
+      <tr class="section"><th scope="rowgroup" colSpan={columns.length + 1}>
+        <span class="title">{title}{" "}
         {columns.length < 2 ? null
-          : <span class="quiet">{different.length} of {rows.length} differ</span>}</th></tr>
+          : <span class="quiet">{different.length} of {rows.length} differ</span>}</span></th></tr>
       {shown.map((row) => (
         <tr key={row.name}><th scope="row" class="words">{row.name}</th>
           {row.values.map((value, i) => {
@@ -140,7 +145,7 @@ export function Table({ runs, linkOf, without, label, children }: TableProps &
       <thead><tr><td />{runs.map((run) => (
         <th key={run.reference} scope="col" class={isBaseline(run) ? "words baseline" : "words"}>
           <Swatch color={lineColor(lineId(run.run_id))} /><a href={linkOf(run)}>{run.label}</a>{" "}
-          <BaselinePin id={run.run_id} name={run.label} />
+          {run.isVersion === true ? null : <BaselinePin id={run.run_id} name={run.label} />}
           <a class="remove" href={without(run)} title="Remove from the comparison"
             aria-label={`Remove ${run.label}`}>✕</a>
         </th>
@@ -154,13 +159,13 @@ export function ComparisonTable(props: TableProps): JSX.Element {
   const { runs } = props;
   const tags = runs.map((run) => Object.fromEntries(
     Object.entries(run.tags ?? {}).filter(([name]) => !SHOWN_TAGS.has(name))));
-  const measured = new Set(runs.flatMap((run) => Object.keys(run.metrics ?? {})
+  const measured = new Set(runs.flatMap((run) => Object.keys(run.results)
     .filter((name) => run.repeated_params?.includes(name) !== true)));
   const isObjective = (name: string): number => Number(runs.some((run) => run.objective === name));
   const names = [...measured].sort((a, b) => isObjective(b) - isObjective(a) ||
     Number(SYSTEM.test(a)) - Number(SYSTEM.test(b)) || byName(a, b));
   const metrics = runs.map((run) =>
-    Object.fromEntries(names.map((name) => [name, own(run.metrics, name)])));
+    Object.fromEntries(names.map((name) => [name, own(run.results, name)])));
   return (
     <Table {...props} label="comparison">
       <Overview runs={runs} />

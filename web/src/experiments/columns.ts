@@ -2,8 +2,9 @@
 // The columns of the run table: what each shows of a run or a group, and how wide it is.
 import { useRef } from "preact/hooks";
 import { linkTo, linkWith } from "../address";
-import { changeOf, goalOf } from "../compare/baseline";
+import { changeOf, goalOf, sameLevel } from "../compare/baseline";
 import type { Change, Objectives } from "../compare/baseline";
+import { now } from "../connection";
 import { cell, count, digits, exact, meanText, span, spread, time } from "../format";
 import { stateOf } from "../ui";
 import { NOUNS, own, splitKey } from "./keys";
@@ -80,8 +81,10 @@ function statisticsContent(statistics: Statistics | undefined): Content | undefi
 
 function keyColumn(key: string, baseline: Baseline | undefined): Column {
   const [kind, name] = splitKey(key);
-  const changeTo = (value: unknown): Change | undefined =>
-    changeOf(value, own(baseline?.run.metrics, name), goalOf(baseline?.parent, name));
+  const changeTo = (value: unknown, params?: Run["params"]): Change | undefined =>
+    changeOf(value, own(baseline?.run.metrics, name),
+      sameLevel(baseline?.parent, params, baseline?.run.params)
+        ? goalOf(baseline?.parent, name) : undefined);
   const content = ({ run, group }: Row): Content | undefined => {
     if (run === undefined) {
       const statistics = kind === "metrics" ? own(group?.metrics, name) : undefined;
@@ -92,7 +95,7 @@ function keyColumn(key: string, baseline: Baseline | undefined): Column {
     const compared = kind === "metrics" &&
       (run.run_id !== baseline?.run.run_id || run.repeat === 1);
     return value === undefined ? undefined : { text: kind === "tags" ? exact(value) : cell(value),
-      detail: exact(value), change: compared ? changeTo(value) : undefined };
+      detail: exact(value), change: compared ? changeTo(value, run.params) : undefined };
   };
   return { id: key, label: name, noun: NOUNS[kind], sort: key, numeric: kind !== "tags", content };
 }
@@ -113,8 +116,8 @@ const STATE: Column = { id: "state", label: "State", sort: "status", content: of
 function childrenColumn(grouped: boolean): Column {
   return { id: "children", label: grouped ? "Runs" : "Children", numeric: true, optional: true,
     sort: grouped ? "runs" : undefined,
-    content: ({ id, children, run }) => {
-      const text = children.toLocaleString("en-US");
+    content: ({ id, children, run, group }) => {
+      const text = (group?.runs ?? children).toLocaleString("en-US");
       return children === 0 ? undefined : run === undefined ? { text }
         : { text, detail: `Show only the ${count(children, "child", "children")} of ${nameOf(run)}`,
           href: linkWith({ parent: id, open: "", group: "", flat: "", filter: "" }) };
@@ -140,7 +143,7 @@ const TIMES: Column[] = [
     content: ofRun((run) => ({ text: time(run.start_time) })) },
   { id: "duration", label: "Duration", numeric: true,
     content: ofRun(({ start_time: start, end_time: end, status, interrupted }) => {
-      const until = stateOf({ status, interrupted }) === "running" ? Date.now() : end;
+      const until = stateOf({ status, interrupted }) === "running" ? now() : end;
       return start === undefined || until === undefined ? undefined : { text: span(until - start) };
     }) },
 ];

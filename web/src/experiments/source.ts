@@ -38,7 +38,7 @@ export interface Range {
 
 function groupRow(group: Group): Row {
   const id = group.value === null ? "missing" : "group:" + encodeURIComponent(group.value);
-  return { id, children: group.runs, group };
+  return { id, children: group.rows ?? group.runs, group };
 }
 
 /** Groups can be sorted by their value, their size and the mean of a metric. */

@@ -7,7 +7,7 @@ import { get } from "../api";
 import { BaselineChip } from "../compare/baseline";
 import type { Objectives } from "../compare/baseline";
 import { count } from "../format";
-import { usePolled } from "../load";
+import { useLoad } from "../load";
 import { Save } from "../save";
 import type { RunDetails } from "../types";
 import { Card, Empty, Loading } from "../ui";
@@ -28,7 +28,6 @@ import { useTree } from "./tree";
 import type { Tree } from "./tree";
 import type { Run, RunPage } from "./types";
 
-const BASELINE_POLL_MS = 3000;
 
 /** From the route of the rows, so that its numbers are those of its own row. */
 async function fetchRun(id: string, columns: string[], signal: AbortSignal):
@@ -40,8 +39,8 @@ Promise<Run | undefined> {
 
 function useBaseline({ columns }: Query): Baseline | undefined {
   const id = field("baseline");
-  const { data } = usePolled(id === "" ? undefined : (signal) => fetchRun(id, columns, signal),
-    [id, JSON.stringify(columns)], BASELINE_POLL_MS);
+  const { data } = useLoad(id === "" ? undefined : (signal) => fetchRun(id, columns, signal),
+    [id, JSON.stringify(columns)]);
   const run = data?.run_id === id ? data : undefined;
   const parent = run?.parent_id;
   const { data: objectives } = useAnswer<Objectives & { id?: string }>(parent && `runs/${parent}`);

@@ -2,14 +2,15 @@
 // The state of the run table: its loaded rows, which of them are expanded, and live updates.
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { choose, field, itemsOf } from "../address";
+import { connection } from "../connection";
+import { follow, NORMAL_MS, sleep } from "../live";
 import { layOut } from "./layout";
 import type { Branch, Slot } from "./layout";
 import { PageCache, subjectOf } from "./pages";
 import type { Query, Row } from "./source";
 
-const POLL_MS = 3000;
-/** Polling takes at most this share of a server thread. */
-const POLL_LOAD = 0.1;
+/** Reloading takes at most this share of a server thread. */
+const RELOAD_LOAD = 0.1;
 /** The rows stay in place for this long after the pointer moved, because it may be aiming. */
 const AIM_MS = 1500;
 
@@ -41,17 +42,20 @@ export function useTree(query: Query): Tree {
   };
   cache.setQuery(query);
   useEffect(() => {
-    let last = Date.now();
-    const timer = setInterval(() => {
-      const now = Date.now();
-      if (!document.hidden && !cache.loading && now >= heldUntil.current &&
-          now - last >= Math.max(POLL_MS, cache.latencyMs / POLL_LOAD)) {
-        last = now;
+    const end = new AbortController();
+    let isFirst = true;
+    void follow(async () => {
+      while (!isFirst && connection.peek() === "live" && !end.signal.aborted &&
+          (cache.loading || Date.now() < heldUntil.current)) {
+        await sleep(AIM_MS / 6);
+      }
+      if (!isFirst) {
         reload();
       }
-    }, POLL_MS / 6);
+      isFirst = false;
+    }, end.signal, () => ({ pause: Math.max(NORMAL_MS, cache.latencyMs / RELOAD_LOAD) }));
     return () => {
-      clearInterval(timer);
+      end.abort();
       cache.invalidate();
     };
   }, []);

@@ -70,6 +70,8 @@ export interface Group {
   /** null: the runs that lack the key. */
   value: string | null;
   runs: number;
+  /** If the group also lists parents of its runs. */
+  rows?: number;
   metrics: Record<string, Statistics>;
 }
 

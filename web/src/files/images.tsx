@@ -5,7 +5,8 @@ import { useState } from "preact/hooks";
 import { choose, field } from "../address";
 import { getFile, getTracking } from "../api";
 import { byName } from "../format";
-import { useLoad } from "../load";
+import { SLOW_MS } from "../live";
+import { ONCE, useLoad } from "../load";
 import { Card, Loading, useListing } from "../ui";
 import { imageAt, seriesOf, stepsOf } from "./series";
 import type { Series } from "./series";
@@ -69,7 +70,7 @@ async function dataUrlOf(run: string, path: string): Promise<string> {
 }
 
 export function ArtifactImage({ run, path }: { run: string; path: string }): JSX.Element {
-  const { data, error } = useLoad(() => dataUrlOf(run, path), [run, path]);
+  const { data, error } = useLoad(() => dataUrlOf(run, path), [run, path], ONCE);
   return error !== undefined ? <span class="failure">{error.message}</span>
     : data === undefined ? <Loading /> : <img class="preview" src={data} alt={path} />;
 }
@@ -103,7 +104,8 @@ function Figure({ run, series }: { run: string; series: Series }): JSX.Element {
 
 export function Images({ run, files }: { run: string; files: Artifact[] }): JSX.Element | null {
   const { data: all = [] } = useLoad(async (signal) =>
-    seriesOf([{ run, paths: await findImages(run, files, signal) }]), [run, files]);
+    seriesOf([{ run, paths: await findImages(run, files, signal) }]), [run, files],
+  { pause: SLOW_MS });
   const { shown, search, footer } = useListing(all, ({ name }) => name, "images", SHOWN);
   return all.length === 0 ? null : (
     <Card title="Images" note={all.flatMap(({ images }) => images).length} actions={search}>

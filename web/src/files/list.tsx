@@ -9,6 +9,7 @@ import { Failure } from "../failure";
 import { bytes } from "../format";
 import { useLoad } from "../load";
 import { download, Save as SaveAs } from "../save";
+import type { RunDetails } from "../types";
 import { Card, Empty, Loading, useListing } from "../ui";
 import { listArtifacts } from "./images";
 import type { Artifact } from "./images";
@@ -101,8 +102,29 @@ function List({ run, files }: Props): JSX.Element {
   );
 }
 
-export function Files({ run, files }: Props): JSX.Element {
-  return files.length === 0 ? <Card><Empty title="This run has no files" /></Card>
-    : <Card title="Files" actions={<SaveDirectory run={run} path="" />}>
-        <List run={run} files={files} /></Card>;
+export function Files({ run, files, title = "Files" }: Props & { title?: string }): JSX.Element {
+  return <Card title={title} actions={<SaveDirectory run={run} path="" />}>
+    <List run={run} files={files} /></Card>;
+}
+
+/** A logged model holds its files as a run does. */
+export function ModelFiles({ id }: { id: string }): JSX.Element | null {
+  const { data = [] } = useLoad((signal) => listArtifacts(id, "", signal), [id]);
+  return data.length === 0 ? null
+    : <Files run={id} files={data} title={`Files of the model ${id.slice(0, 10)}`} />;
+}
+
+/** `uri` is where clients store the run's files. */
+export function NoFiles({ run, uri = "" }: { run: RunDetails; uri: string | undefined }):
+JSX.Element {
+  const wrote = ["dropped", "trimmed", "written", "discarded"]
+    .some((name) => (run.tags?.[`winnow.files.${name}`] ?? "0") !== "0");
+  return (
+    <Card>{uri !== "" && !uri.startsWith("mlflow-artifacts:")
+      ? <Empty title="This run stores its files elsewhere"><code>{uri}</code></Empty>
+      : run.attempts_list === undefined ? <Empty title="This run has no files" />
+      : <Empty title={wrote ? "This trial's files were not kept" : "No files are stored"}>
+          The key <code>artifacts</code> of the sweep file selects the files that are kept, and
+          for which trials.</Empty>}</Card>
+  );
 }

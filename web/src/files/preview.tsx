@@ -6,7 +6,7 @@ import { useMemo, useState } from "preact/hooks";
 import { getFile } from "../api";
 import { Failure } from "../failure";
 import { bytes, count, exact } from "../format";
-import { useLoad } from "../load";
+import { ONCE, useLoad } from "../load";
 import { Scroll } from "../scroll";
 import { Loading, Prose, useListing } from "../ui";
 import { ArtifactImage, IMAGE } from "./images";
@@ -92,7 +92,7 @@ function Document({ run, file }: Props): JSX.Element {
   const limit = DELIMITED.test(path) || (size <= DOCUMENT_MAX &&
     (PAGE.test(path) || path.endsWith(".json"))) ? DOCUMENT_MAX : TEXT_MAX;
   const { data: text, error } = useLoad(async () =>
-    (size === 0 ? "" : await (await getFile(run, path, limit)).text()), [run, path, size]);
+    (size === 0 ? "" : await (await getFile(run, path, limit)).text()), [run, path, size], ONCE);
   const table = useMemo(() => tableOf(path, text ?? "", size > limit), [text]);
   const [asText, setAsText] = useState(false);
   if (text === undefined) {

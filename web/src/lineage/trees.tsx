@@ -5,6 +5,7 @@ import { linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { Failure } from "../failure";
 import { count } from "../format";
+import { SLOW_MS } from "../live";
 import { Scroll } from "../scroll";
 import { Card, Facts, Loading, PageHeader, StateBadge, stateOf } from "../ui";
 
@@ -110,7 +111,7 @@ interface Props {
 /** Empty unless there is more to show than the parent and the models, which pages have anyway. */
 export function Lineage({ of, version = "" }: Props): JSX.Element | null {
   const { data } = useAnswer<Response>(window.winnowReport === undefined ? "lineage" : undefined,
-    of, 0, version);
+    of, { pause: SLOW_MS }, version);
   const subject = data?.subjects[0];
   const rows = subject === undefined ? [] : [...subject.upstream, ...subject.downstream];
   return subject === undefined || rows.every(({ role }) => role === "parent" || role === "model")

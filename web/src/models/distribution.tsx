@@ -5,7 +5,7 @@ import { useMemo, useState } from "preact/hooks";
 import { choose } from "../address";
 import { Failure } from "../failure";
 import { apart, count, percent, time } from "../format";
-import { useLoad } from "../load";
+import { ONCE, useLoad } from "../load";
 import { colors } from "../plots/colors";
 import type { Figure, Layer } from "../plots/figure";
 import { Plot } from "../plots/plot";
@@ -95,7 +95,7 @@ export function Distribution({ column, report, windows, run }: Props): JSX.Eleme
   const batch = Math.ceil(COLUMN_REPORTS_MAX / report.columns.length);
   const [limit, setLimit] = useState(batch);
   const { data, error } = useLoad(() => Promise.all(windows.slice(0, limit).map(async (window) =>
-    ({ window, found: await reportOf(window) }))), [windows, limit]);
+    ({ window, found: await reportOf(window) }))), [windows, limit], ONCE);
   const { points, bins, figures, others } = useMemo(() => {
     const points = (data ?? []).flatMap(({ window, found }, i): Point[] => {
       const own = found?.columns.find(({ name }) => name === column.name);

@@ -5,7 +5,7 @@ import { useMemo } from "preact/hooks";
 import { choose, field, linkTo, linkWith } from "../address";
 import { Failure } from "../failure";
 import { count, percent, span, spread, time } from "../format";
-import { useLoad } from "../load";
+import { ONCE, useLoad } from "../load";
 import { Scroll } from "../scroll";
 import { Card, Facts, Loading, StateBadge, useListing } from "../ui";
 import { Distribution } from "./distribution";
@@ -87,7 +87,7 @@ export function Drift({ windows, importance }: Props): JSX.Element {
   const wanted = windows.find(({ run }) => run === field("window")) ??
     windows.find(({ state }, i) => state === "ended" && i < 2) ?? windows[0];
   const { data, error } = useLoad(async () =>
-    wanted && { window: wanted, report: await reportOf(wanted) }, [wanted]);
+    wanted && { window: wanted, report: await reportOf(wanted) }, [wanted], ONCE);
   const { window, report } = data ?? {};
   const series = useMemo(() => windows.filter(({ length }) => length === window?.length),
     [windows, window?.length]);

@@ -21,14 +21,14 @@ export interface ModelMetric {
 type Named = [string, unknown];
 
 /** A logged model has every point that was logged for it; this keeps the last on each dataset. */
-export function lastValues(metrics: ModelMetric[] = []): Named[] {
+function lastValues(metrics: ModelMetric[] = []): Named[] {
   const points = metrics.toSorted((a, b) =>
     (a.step ?? 0) - (b.step ?? 0) || (a.timestamp ?? 0) - (b.timestamp ?? 0));
   return [...new Map(points.map(({ key, value, dataset_name: on }) =>
     [key + (on === undefined ? "" : ` on ${on}`), value]))];
 }
 
-export function MetricList({ values }: { values: Named[] }): JSX.Element {
+function MetricList({ values }: { values: Named[] }): JSX.Element {
   const lines = values.filter(([name]) => !name.startsWith("system/"))
     .toSorted(([a], [b]) => Number(a.includes("/")) - Number(b.includes("/")) ||
       byName(a, b))
@@ -43,17 +43,43 @@ export function MetricList({ values }: { values: Named[] }): JSX.Element {
   );
 }
 
-/** Those of the logged model that `source` names, or else those of the run. */
+export interface MeasuredModel {
+  info: { creation_timestamp_ms?: number; source_run_id?: string };
+  data?: { metrics?: ModelMetric[]; params?: { key: string; value: string }[] };
+}
+
+/** The metrics that were logged for the model on purpose, or else the results of the run. Unless
+ * `log_model` gets a step, it attaches the run's earlier points of step 0. */
+async function resultsOf(model: MeasuredModel | undefined, run: string, signal: AbortSignal):
+Promise<Named[]> {
+  const all = model?.data?.metrics ?? [];
+  const own = lastValues(all.filter(({ step = 0, timestamp = 0 }) =>
+    step !== 0 || timestamp >= (model?.info.creation_timestamp_ms ?? 0)));
+  const details = own.length > 0 || run === "" ? undefined
+    : await get<RunDetails>(`runs/${run}`, {}, signal).catch(unlessMissing);
+  const results = own.length > 0 ? own : Object.entries(details?.metrics ?? {});
+  return results.length > 0 ? results : lastValues(all);
+}
+
+export function ModelMetrics({ model }: { model: MeasuredModel }): JSX.Element {
+  const { data = [] } = useLoad((signal) =>
+    resultsOf(model, model.info.source_run_id ?? "", signal), [JSON.stringify(model)]);
+  return <MetricList values={data} />;
+}
+
+/** `source` may name a logged model, which can have parameters of its own. */
+export async function loadVersionValues(source: string, run: string, signal: AbortSignal):
+Promise<{ metrics: Named[]; params: Named[] }> {
+  const id = /\bm-[0-9a-f]{32}\b/.exec(source)?.[0];
+  const logged = id === undefined ? undefined
+    : await getTracking<{ model: MeasuredModel }>(`logged-models/${id}`, [], signal)
+      .catch(unlessMissing);
+  return { metrics: await resultsOf(logged?.model, run, signal),
+    params: (logged?.model.data?.params ?? []).map(({ key, value }) => [key, value]) };
+}
+
 export function VersionMetrics({ source = "", run = "" }:
 { source: string | undefined; run: string | undefined }): JSX.Element {
-  const { data = [] } = useLoad(async (signal): Promise<Named[]> => {
-    const id = /\bm-[0-9a-f]{32}\b/.exec(source)?.[0];
-    const logged = id === undefined ? undefined
-      : await getTracking<{ model: { data?: { metrics?: ModelMetric[] } } }>(
-        `logged-models/${id}`, [], signal).catch(unlessMissing);
-    const own = lastValues(logged?.model.data?.metrics);
-    return own.length > 0 || run === "" ? own
-      : Object.entries((await get<RunDetails>(`runs/${run}`, {}, signal)).metrics ?? {});
-  }, [source, run]);
-  return <MetricList values={data} />;
+  const { data } = useLoad((signal) => loadVersionValues(source, run, signal), [source, run]);
+  return <MetricList values={data?.metrics ?? []} />;
 }

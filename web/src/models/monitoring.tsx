@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { getTracking } from "../api";
 import { Failure } from "../failure";
+import { SLOW_MS } from "../live";
 import { useLoad } from "../load";
 import { tagOf, unlessMissing } from "../run/tracked";
 import { me } from "../session";
@@ -23,7 +24,7 @@ JSX.Element | null {
     return version && await Promise.all([Promise.resolve(version), listWindows(model, version),
       readJson<Importance>(tagOf(version.tags, "winnow.importance.run"), "importance.json"),
       readJson<Labels>(tagOf(version.tags, "winnow.served.run"), "labels.json")]);
-  }, [model, number]);
+  }, [model, number], { pause: SLOW_MS });
   if (data === undefined) {
     return error === undefined ? null : <Failure error={error} />;
   }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The models being served. `winnow serve` logs their statistics to the sweep of its workers.
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
 import { linkTo } from "../address";
 import { searchRuns } from "../api";
 import { cell, time } from "../format";
+import { useLoad } from "../load";
 import { Scroll } from "../scroll";
 import { Card, StateBadge, Value } from "../ui";
 
@@ -18,25 +18,7 @@ interface Run {
   data: { metrics?: Note[]; tags?: Note[] };
 }
 
-const EVERY_MS = 5000;
 const COLUMNS = ["Requests", "Errors", "Rejected", "Rows"];
-
-/** The latest servers, polled while the view is open. */
-function useServed(): Run[] {
-  const [runs, setRuns] = useState<Run[]>([]);
-  useEffect(() => {
-    const look = (): void => {
-      searchRuns<Run>("metrics.requests >= 0 and tags.`winnow.serve.state` LIKE '%'", 10)
-        .then(setRuns, () => undefined);
-    };
-    look();
-    const timer = setInterval(look, EVERY_MS);
-    return () => {
-      clearInterval(timer);
-    };
-  }, []);
-  return runs;
-}
 
 function valueOf(notes: Note[] | undefined, key: string): string | number {
   return notes?.find((note) => note.key === key)?.value ?? "";
@@ -65,7 +47,8 @@ function Row({ run: { info, data } }: { run: Run }): JSX.Element {
 }
 
 export function Served(): JSX.Element | null {
-  const runs = useServed();
+  const { data: runs = [] } = useLoad(() =>
+    searchRuns<Run>("metrics.requests >= 0 and tags.`winnow.serve.state` LIKE '%'", 10), []);
   return runs.length === 0 ? null : (
     <Card flush title="Model serving">
       <Scroll label="served models"><table class="rows">

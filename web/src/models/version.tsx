@@ -4,6 +4,8 @@ import type { JSX } from "preact";
 import { useAct } from "../act";
 import { linkTo } from "../address";
 import { change } from "../api";
+import { versionReference } from "../compare/runs";
+import { CompareBox } from "../compare/ticks";
 import { shortened, time } from "../format";
 import { availability, may } from "../session";
 import { VersionMetrics } from "./metrics";
@@ -139,8 +141,11 @@ export function VersionRow(props: Props): JSX.Element {
   const { version } = props;
   return (
     <tr>
-      <th scope="row"><a href={linkTo(["models", version.name, "versions", version.version])}>
-        {version.version}</a></th>
+      <th scope="row">{version.run_id === undefined || version.run_id === "" ? null
+        : <><CompareBox id={versionReference(version)}
+            name={`${version.name}/${version.version}`} />{" "}</>}
+        <a href={linkTo(["models", version.name, "versions", version.version])}>
+          {version.version}</a></th>
       <td><Stage {...props} /></td>
       <td><Aliases {...props} /></td>
       <td><VersionMetrics source={version.source} run={version.run_id} /></td>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The executions of a trial.
 import type { JSX } from "preact";
+import { now } from "../connection";
 import { span } from "../format";
 import { Scroll } from "../scroll";
 import type { Attempt } from "../types";
@@ -20,7 +21,7 @@ JSX.Element | null {
             <td>{attempt.end ?? open}</td>
             <td class="number">{attempt.start_time === undefined ||
               (attempt.end ?? open) === "interrupted" ? ""
-              : span((attempt.end_time ?? Date.now()) - attempt.start_time)}</td>
+              : span((attempt.end_time ?? now()) - attempt.start_time)}</td>
             <td class="number">{attempt.signal ?? attempt.exit_status}</td>
             <td class="words"><Prose text={attempt.cause} /></td>
           </tr>

@@ -36,12 +36,12 @@ interface Family {
   parent: FoldMean;
 }
 
-export function useChildren(run: string, live: boolean): Family | undefined {
+export function useChildren(run: string): Family | undefined {
   const { data, error } = useAnswer<Child[]>("runs",
-    { parent: run, limit: CHILDREN_MAX, first_run: 1 }, live ? 5000 : 0);
+    { parent: run, limit: CHILDREN_MAX, first_run: 1 });
   const logged = data?.filter(({ kind }) => kind !== "trial" && kind !== "repeat") ?? [];
   const { data: summary } = useAnswer<Summary>(
-    logged.length < 2 ? undefined : `sweeps/${run}/summary`, {}, live ? 5000 : 0);
+    logged.length < 2 ? undefined : `sweeps/${run}/summary`);
   return useMemo(() => (data === undefined && error === undefined ? undefined : {
     runs: (data ?? []).filter((child) => child.lifecycle_stage !== "deleted"),
     partial: (data?.length ?? 0) >= CHILDREN_MAX,

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { commandFor, copy, offer, useAct } from "../act";
 import { field, linkTo } from "../address";
 import { change, get, post } from "../api";
+import { now } from "../connection";
 import { meanText, span, time } from "../format";
 import { useLoad } from "../load";
 import { availability } from "../session";
@@ -13,6 +14,7 @@ import { Facts, PageHeader, Prose, StateBadge, Value } from "../ui";
 import type { Crumb } from "../ui";
 import { DeletedNotice } from "./deleted";
 import { ExclusionButton, ExclusionNotice, StopButton } from "./exclusion";
+import { Model } from "./trial_model";
 import { Star, STAR } from "./star";
 import { crumbsOf } from "./tracked";
 import type { TrackedRun } from "./tracked";
@@ -95,7 +97,7 @@ export function Header(props: Props): JSX.Element {
   const { run, tracked, state, position, onChange } = props;
   const { act, said } = useAct();
   const deleted = tracked?.info.lifecycle_stage === "deleted";
-  const end = run.end_time ?? (state === "running" ? Date.now() : undefined);
+  const end = run.end_time ?? (state === "running" ? now() : undefined);
   const source = run.tags?.["winnow.continues.run"];
   const fixed = deleted || !props.allowed("edit");
   // A trial's `name` stays the reference that commands take.
@@ -128,6 +130,8 @@ export function Header(props: Props): JSX.Element {
             : <strong><Prose text={meanText(run)} /></strong>],
           ["Continues", source === undefined ? undefined
             : <a href={linkTo(["runs", source])}>{run.tags?.["winnow.continues"]}</a>],
+          ["Model", run.model === undefined ? undefined
+            : <Model run={run.run_id} model={run.model} />],
           ["Started", time(run.start_time)],
           ["Duration", end === undefined || run.start_time === undefined ? undefined
             : span(run.duration_ms ?? end - run.start_time)],

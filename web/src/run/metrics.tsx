@@ -24,8 +24,8 @@ export interface Metric {
 }
 
 /** The program's own metrics come first. undefined while they load. */
-export function useMetrics(run: RunDetails, live: boolean): Metric[] | undefined {
-  const { data, error } = useAnswer<Metric[]>(`runs/${run.run_id}/metrics`, {}, live ? 2000 : 0);
+export function useMetrics(run: RunDetails): Metric[] | undefined {
+  const { data, error } = useAnswer<Metric[]>(`runs/${run.run_id}/metrics`);
   return useMemo(() => {
     const all = data ?? (error === undefined ? undefined
       : Object.entries(run.metrics ?? {}).map(([key, value]) => ({ key, value })));

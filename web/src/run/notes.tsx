@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Edits a run's notes and tags, which MLflow clients also see.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { useAct } from "../act";
 import { change } from "../api";
 import { availability } from "../session";
 import { Card } from "../ui";
+import { getRun, tagOf } from "./tracked";
 
 const NOTE = "mlflow.note.content";
 /** Made by winnow or by MLflow's clients: shown elsewhere, and not for people to write. */
@@ -25,7 +26,14 @@ JSX.Element | null {
   const [text, setText] = useState<string>();
   const { act, said } = useAct();
   const note = tags[NOTE] ?? "";
+  const base = useRef(""); // the note that the text is meant to replace
   const save = (): void => void act("", async () => {
+    const stored = tagOf((await getRun(run)).data.tags, NOTE) ?? "";
+    if (stored !== base.current && stored !== text) {
+      base.current = stored;
+      throw new Error(`The note was changed in the meantime, to “${stored}”. ` +
+        "Your text is not saved yet. Save again to replace that note.");
+    }
     await change("runs/set-tag", { run_id: run, key: NOTE, value: text ?? "" });
     setText(undefined);
     onChange();
@@ -36,6 +44,7 @@ JSX.Element | null {
   }
   const edit = text !== undefined || fixed ? undefined : (
     <button {...availability("track")} onClick={() => {
+      base.current = note;
       setText(note);
     }}>{note === "" ? "Add note" : "Edit note"}</button>
   );

@@ -3,6 +3,8 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { get } from "../api";
+import { isOffline } from "../connection";
+import { FAST_MS, follow } from "../live";
 import { Card, stateOf } from "../ui";
 import type { Child } from "./children";
 import { append, NOTHING, trouble } from "./lines";
@@ -13,6 +15,7 @@ const CHARACTERS_MAX = 400_000;
 const PIECE = 256 * 1024;
 
 interface Piece {
+  attempt: number;
   offset: number;
   next: number;
   size: number;
@@ -25,37 +28,38 @@ function useOutput(run: string, attempt: number): { lines: Lines; cut: boolean; 
   const [output, setOutput] = useState({ lines: NOTHING, cut: false, live: true });
   useEffect(() => {
     const end = new AbortController();
-    let timer = 0;
-    let at = -1;
-    const which: Record<string, number> = attempt === 0 ? {} : { attempt };
+    let [at, shown, whole] = [-1, attempt, false];
+    const request = (fields: Record<string, number>): Promise<Piece> =>
+      get(`runs/${run}/log`, attempt === 0 ? fields : { attempt, ...fields }, end.signal);
     setOutput({ lines: NOTHING, cut: false, live: true });
-    const look = async (): Promise<void> => {
-      if (at < 0) { // begin near the end of a long one
-        const { size } = await get<Piece>(`runs/${run}/log`, { ...which, limit: 1 },
-          end.signal);
-        at = Math.max(0, size - CHARACTERS_MAX);
+    const load = async (): Promise<void> => {
+      const isFirst = at < 0;
+      if (isFirst) { // begin near the end of a long one
+        const head = await request({ limit: 1 });
+        [at, shown] = [Math.max(0, head.size - CHARACTERS_MAX), head.attempt];
       }
-      const piece = await get<Piece>(`runs/${run}/log`, { ...which, offset: at, limit: PIECE },
-        end.signal);
+      const piece = await request({ offset: at, limit: PIECE });
+      if (piece.attempt !== shown) { // the trial was retried or resumed
+        at = -1;
+        return load();
+      }
       // A report returns its only piece for every offset.
-      const whole = window.winnowReport !== undefined || (piece.ended && piece.next >= piece.size);
+      whole = window.winnowReport !== undefined || (piece.ended && piece.next >= piece.size);
       at = piece.next;
-      setOutput((before) => ({ lines: append(before.lines, piece.data, CHARACTERS_MAX),
-        cut: before.cut || piece.offset > 0 && before.lines === NOTHING, live: !whole }));
-      if (!whole) {
-        const wait = piece.next < piece.size ? 0 : 500;
-        timer = window.setTimeout(() => void look().catch(() => undefined), wait);
-      }
+      setOutput((before) => ({ cut: isFirst ? piece.offset > 0 : before.cut, live: !whole,
+        lines: isFirst ? append(NOTHING, piece.data, CHARACTERS_MAX)
+          : piece.data === "" ? before.lines : append(before.lines, piece.data, CHARACTERS_MAX) }));
+      return !whole && piece.next < piece.size ? load() : undefined;
     };
-    look().catch(() => {
-      setOutput((before) => ({ ...before, live: false }));
-    });
+    void follow(() => load().catch(() => {
+      whole = true;
+      setOutput((before) => (end.signal.aborted ? before : { ...before, live: false }));
+    }), end.signal, () => ({ every: whole ? 0 : FAST_MS })); // logs are not in the store
     return () => {
       end.abort();
-      clearTimeout(timer);
     };
   }, [run, attempt]);
-  return output;
+  return { ...output, live: output.live && !isOffline() };
 }
 
 interface Props {

@@ -30,7 +30,7 @@ export function tagOf(tags: Pair[] | undefined, key: string): string | undefined
   return tags?.find((tag) => tag.key === key)?.value;
 }
 
-export async function getRun(id: string, signal: AbortSignal): Promise<TrackedRun> {
+export async function getRun(id: string, signal?: AbortSignal): Promise<TrackedRun> {
   return (await getTracking<{ run: TrackedRun }>("runs/get", [["run_id", id]], signal)).run;
 }
 

@@ -44,8 +44,10 @@ interface Props {
 /** Why a trial waits, failed or was stopped. A finished one needs no explanation. */
 export function Why({ run, explanation, history }: Props): JSX.Element | null {
   const explained = run.state === "finished" ? [] : explanation?.reasons ?? [];
-  const reasons: Reason[] = explained.length > 0 || run.cause === undefined ? explained
-    : [{ text: run.cause }];
+  const { cause } = run;
+  const leads = cause !== undefined && (explained.length === 0 ||
+    (run.state === "failed" && !explained.some(({ text }) => text.includes(cause))));
+  const reasons: Reason[] = leads ? [{ text: cause }, ...explained] : explained;
   // While a later seed runs, the lines are those of the first.
   const tail = run.repeated === true && run.state === "running" ? undefined : history?.log_tail;
   return reasons.length === 0 && tail === undefined ? null : (

@@ -101,7 +101,9 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
   const numbers = useMemo(() => listedTrials(found.numbers, list), [found.numbers, list]);
   const order = { ...found, numbers };
   const selected = useSelected(order, filter !== "" || list !== "");
-  const selectedBest = useSelectedBest(subject, { filter, list, version }, best, selected);
+  const badFilter = filter !== "" && order.error !== undefined;
+  const selection = { filter: badFilter ? "" : filter, list };
+  const selectedBest = useSelectedBest(subject, { ...selection, version }, best, selected);
   const isOverall = selectedBest?.[0]?.number === best?.[0]?.number;
   const ready = useReady(order);
   const bestNumbers = best?.map(({ number }) => number).join();
@@ -120,9 +122,9 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
     <>
       <div class="sweep-summary">
         <Best subject={subject} best={selectedBest} varying={important} columns={columns}
-          selection={filter === "" && list === "" ? undefined : { filter, list }}>
+          selection={selection.filter + list === "" ? undefined : selection}>
           {ready && subject.ranked && isOverall
-            ? <Findings subject={subject} step={step} /> : null}
+            ? <Findings {...{ subject, step, selected }} /> : null}
         </Best>
         {metric === "" ? null : <Importance subject={subject} response={importance} />}
         {trials.failed === 0 ? null : <Failures subject={subject} ready={ready} />}
@@ -135,8 +137,7 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
       </div>
       {order.error === undefined ? null : <Failure error={order.error} />}
       {error !== undefined && data === undefined ? <Failure error={error} />
-        : <Plots {...{ subject, step, data, live, filter, tab, selected }}
-            badFilter={filter !== "" && order.error !== undefined}
+        : <Plots {...{ subject, step, data, live, filter, tab, selected, badFilter }}
             important={weighed ? important : undefined} />}
       <Trials {...{ subject, order, rows, sort, defaults }} selection={filter + list}
         best={data?.best} />

@@ -66,6 +66,8 @@ Pick<Props, "subject" | "varying" | "columns"> & { trial: Trial }): JSX.Element 
           {trialName(subject, trial.number, trial.name) + numberInStudy(trial)}</a>
         {subject.logged ? null : <a href={trialLink(subject, trial, { at: "output" })}>output</a>}
       </div>
+      {trial.state !== "pruned" ? null : <p class="footnote">It was pruned
+        {subject.trials.finished === 0 ? ", and no trial has finished" : ""}.</p>}
       {columns === undefined ? null : <Ties {...{ subject, trial, columns }} />}
       <dl class="best-params">{listed.map((name) => (
         <div key={name}><dt>{name}</dt><dd><Value value={params[name]} /></dd></div>

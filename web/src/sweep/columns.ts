@@ -28,6 +28,8 @@ export interface ColumnsAnswer {
   value: (number | null)[];
   /** Only where constraints or several objectives judge. */
   missed?: boolean[];
+  /** Only of a fidelity, as "epochs < 50". */
+  missed_label?: string;
   /** Only of several objectives. */
   front?: boolean[];
   params: string[];
@@ -56,6 +58,7 @@ export interface Columns
   ranked: (row: number) => boolean;
   /** Whether a row misses a constraint. */
   missed: (row: number) => boolean;
+  missedLabel: string;
   /** Whether no other row beats it; undefined: there is one objective. */
   front: ((row: number) => boolean) | undefined;
   params: Column[];
@@ -79,6 +82,7 @@ export function columnsOf(answer: ColumnsAnswer): Columns {
     rank: Float64Array.from(rank, (own) => own ?? NaN),
     ranked: (row) => typeof rank[row] === "number" && typeof values[row] === "number",
     missed: (row) => missed?.[row] === true,
+    missedLabel: answer.missed_label ?? "infeasible",
     front: front === undefined ? undefined : (row) => front[row] === true,
     value: Float64Array.from(values, (value) => value ?? NaN),
     params: answer.params.map((name, i) => {

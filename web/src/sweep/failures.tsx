@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Failed trials grouped by cause, with their common parameter values.
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import { useSteps } from "../answer";
 import { choose } from "../address";
 import { count, shortened } from "../format";
@@ -24,6 +25,7 @@ export function Failures({ subject, ready }: { subject: Subject; ready: boolean 
   const step = useSteps(failed, 0.1, !subject.live);
   const { data, error } = useQuery<{ causes: Cause[] }>(subject, ready ? "failures" : undefined, {},
     step);
+  const [all, setAll] = useState(false);
   const causes = data?.causes ?? [];
   return (
     <Card title="Failures" label={`why ${noun}s failed`} actions={<button onClick={() => {
@@ -32,10 +34,11 @@ export function Failures({ subject, ready }: { subject: Subject; ready: boolean 
       {data !== undefined ? null
         : error === undefined ? <Loading /> : <p class="quiet">{error.message}</p>}
       <div class="causes">
-        {causes.slice(0, SHOWN).map(({ cause, words, count: times, rule }) => (
+        {causes.slice(0, all ? undefined : SHOWN).map(({ cause, words, count: times, rule }) => (
           <div key={cause + (words ?? "")}>
             <span class="badge bad">{times} ×</span>
-            <span>{words ?? (cause === "FAILED" ? "No cause was logged" : cause)}
+            <span>{cause === "FAILED" ? words ?? "No cause was logged"
+              : [cause, words].filter(Boolean).join(": ")}
               {rule === undefined ? null : <span class="quiet footnote">
                 {rule.failed} of {count(rule.trials, noun)} with{" "}
                 <Prose text={shortened(rule.text)} /></span>}
@@ -43,8 +46,9 @@ export function Failures({ subject, ready }: { subject: Subject; ready: boolean 
           </div>
         ))}
       </div>
-      {causes.length <= SHOWN ? null
-        : <p class="quiet footnote">{count(causes.length - SHOWN, "more cause")}</p>}
+      {all || causes.length <= SHOWN ? null : <p class="footnote"><button onClick={() => {
+        setAll(true);
+      }}>Show {count(causes.length - SHOWN, "more cause")}</button></p>}
     </Card>
   );
 }

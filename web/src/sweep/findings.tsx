@@ -40,14 +40,15 @@ function outlook({ best, noun }: Subject, { trials, reach }: Forecast): string {
     gain > 0 ? `of at most ${digits(gain)} is likely` : "is unlikely"}`;
 }
 
-export function Findings({ subject, step }: { subject: Subject; step: number }):
-JSX.Element {
+export function Findings({ subject, step, selected }:
+{ subject: Subject; step: number; selected: Set<number> | undefined }): JSX.Element {
   const { data } = useQuery<Response>(subject, "findings", {}, `${step} ${subject.state}`);
   const { lead, forecast } = data ?? {};
   const notes = data?.notes.filter(({ text }) => text !== lead?.text) ?? [];
   return (
     <>
-      {lead === undefined ? null : <RunnerUp subject={subject} lead={lead} />}
+      {lead === undefined || selected?.has(lead.over) === false ? null
+        : <RunnerUp subject={subject} lead={lead} />}
       {notes.length === 0 && forecast === undefined ? null : (
         <ul class="findings" aria-label="findings">
           {notes.map(({ text }) => <li key={text}><Prose text={shortened(text)} /></li>)}

@@ -6,7 +6,9 @@ import { commandFor, offer, useAct } from "../act";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { post } from "../api";
+import { now } from "../connection";
 import { count, span } from "../format";
+import { SLOW_MS } from "../live";
 import { useLoad } from "../load";
 import { DeletedNotice } from "../run/deleted";
 import { Notes } from "../run/notes";
@@ -80,7 +82,7 @@ function Progress({ subject }: { subject: Subject }): JSX.Element {
       {subject.excluded === undefined ? null
         : <span>of which {subject.excluded.toLocaleString("en-US")} excluded or deleted</span>}
       {start === undefined || (end === undefined && !subject.live) ? null
-        : <span class="quiet">{span((end ?? Date.now()) - start)}</span>}
+        : <span class="quiet">{span((end ?? now()) - start)}</span>}
       {left === undefined || waiting !== undefined ? null
         : <span>about {span(Math.max(1000, left))} left</span>}
       <span class="quiet"><Size of={sizes[subject.id]} after=" on disk" /></span>
@@ -93,7 +95,7 @@ const ALLOCATION_POLL_MS = 30_000;
 /** Only a sweep that ran in a pool has one. */
 function Allocation({ subject: { id, live } }: { subject: Subject }): JSX.Element | null {
   const { data } = useAnswer<{ text?: string; advice?: string }>(`sweeps/${id}/allocation`, {},
-    live ? ALLOCATION_POLL_MS : 0);
+    { pause: ALLOCATION_POLL_MS, every: live ? ALLOCATION_POLL_MS : 0 }, String(live));
   return data?.text === undefined ? null : <>
     <p class="quiet">Allocation: {data.text}</p>
     {data.advice === undefined ? null : <p class="notice">{data.advice}</p>}
@@ -105,7 +107,7 @@ function useCrumbs({ kind, id }: Subject): Crumb[] {
   const top = window.winnowReport === undefined
     ? [{ label: "Experiments", href: linkTo(["experiments"]) }] : [];
   const { data } = useLoad(async (signal) => (kind === "experiment" || top.length === 0 ? top
-    : crumbsOf(await getRun(id, signal), signal)), [id]);
+    : crumbsOf(await getRun(id, signal), signal)), [id], { pause: SLOW_MS });
   return data ?? top;
 }
 
@@ -171,6 +173,7 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
       <div class="sweep-facts"><Progress subject={subject} />
         {tagged && <Notes {...tagged} bare />}
         {isMatrix ? null : <Objective subject={subject} />}</div>
+      {subject.gpu_sharing === undefined ? null : <p class="quiet">{subject.gpu_sharing}</p>}
       {subject.logged || isMatrix ? null : <Allocation subject={subject} />}
       {tagged?.deleted === true ? <DeletedNotice {...tagged} act={act} /> : null}
       {said}

@@ -40,7 +40,7 @@ const LISTED = 5;
 /** As in the terminal: a smaller share that is not significant is not worth a mention. */
 const UNCERTAIN_SHARE_MIN = 0.1;
 const INTERACTION_SHARE_MIN = 0.1;
-/** The share of a wider interval is unclear. */
+/** A wider interval is shown beside the share. */
 const INTERVAL_WIDTH_MAX = 0.3;
 
 /** The significant parameters first, then the others by their share. */
@@ -78,7 +78,8 @@ function Bar({ share: { importance, low = 0, high = 0 }, children }: {
       <span>{children}</span>
       <span class="share"><span style={{ width: `${percent(importance)}%` }} /></span>
       <span class="number">
-        {high - low > INTERVAL_WIDTH_MAX ? `unclear: ${interval}` : `${percent(importance)} %`}
+        {high - low > INTERVAL_WIDTH_MAX ? `${percent(importance)} % (${interval})`
+          : `${percent(importance)} %`}
       </span>
     </div>
   );

@@ -34,11 +34,11 @@ function Line({ cell }: { cell: Sweep }): JSX.Element {
 
 export function Matrix({ subject }: { subject: Subject }): JSX.Element {
   const step = useVersions(subject).step + useChanges([stateOf(subject), subject.cells].join(), 0);
-  const { data = [], error } = useAnswer<Sweep[]>(`sweeps/${subject.id}/cells`, {}, 0, step);
+  const { data = [], error } = useAnswer<Sweep[]>(`sweeps/${subject.id}/cells`, {}, {}, step);
   const { shown, search, footer } = useListing(data, ({ name }) => name, "cells", ROWS);
   return (
     <Results subject={subject} step={step} filter="" params={[]}>
-      <SubjectCharts of={subject.id} fields={requestedObjective()} live={subject.live} />
+      <SubjectCharts of={subject.id} fields={requestedObjective()} />
       <Card flush title="Cells" actions={search}>
         {error === undefined ? null : <Failure error={error} />}
         <Scroll label="list of cells"><table class="rows">

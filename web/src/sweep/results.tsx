@@ -4,7 +4,11 @@ import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { field, itemsOf, linkTo, linkWith, toggle } from "../address";
 import { useAnswer } from "../answer";
+import { get } from "../api";
 import { Failure } from "../failure";
+import { SLOW_MS } from "../live";
+import { copy, Save } from "../save";
+import type { Choice } from "../save";
 import { Scroll } from "../scroll";
 import { Card, Loading } from "../ui";
 import { chooseObjective } from "./objective";
@@ -16,6 +20,8 @@ import type { Subject } from "./subject";
 const UNSCROLLED_ROWS = 50;
 
 const ROWS = 100;
+
+const FORMATS = [["CSV", "csv"], ["Markdown", "md"], ["LaTeX", "tex"]] as const;
 
 interface Table {
   caption: string;
@@ -69,7 +75,7 @@ function useRunsLink(): (runs: string[]) => string | undefined {
     if (numbers !== undefined) {
       return linkWith({ trials: runs.map((run) => numbers.get(run)).join() });
     }
-    return runs.length === 1 ? linkTo(["runs", ...runs]) : compareLink(runs);
+    return runs.length === 1 ? linkTo(["runs", ...runs]) : compareLink(runs, { all: "1" });
   };
 }
 
@@ -112,8 +118,14 @@ export function Results({ subject, step, filter, params, children }: Props): JSX
   const choices = Object.entries({ by: field("by"), show: field("show"), filter })
     .filter(([, value]) => value !== "");
   // Not `subject.objective`, which includes guesses: selecting by one could leak test data.
-  const { data, error } = useAnswer<Table>("groups",
-    { of: subject.id, limit, ...requestedObjective(), ...Object.fromEntries(choices) }, 0, step);
+  const fields = { of: subject.id, ...requestedObjective(), ...Object.fromEntries(choices) };
+  const { data, error } = useAnswer<Table>("groups", { ...fields, limit },
+    { pause: SLOW_MS }, step);
+  const copies = FORMATS.map(([name, extension]): Choice => [name, async () => {
+    const { text } = await get<{ text: string }>("groups",
+      { ...fields, format: name.toLowerCase() });
+    return copy(`${subject.name}.${extension}`, text);
+  }]);
   const table = error === undefined ? data : undefined;
   const varying = data?.params ?? params;
   const unconfirmed = served && subject.metric_source === "guessed" && field("by") !== "";
@@ -123,6 +135,7 @@ export function Results({ subject, step, filter, params, children }: Props): JSX
         <Names name="by" label="Compare by" known={varying} />
         <Names name="show" label="Show"
           known={[...data?.metrics ?? subject.metrics ?? [], ...varying]} />
+        {table && <Save verb="Copy" choices={copies} />}
       </div>}
       {error === undefined ? null : <Failure error={error} />}
       {error === undefined || !unconfirmed ? null : <p>

@@ -5,7 +5,7 @@ import { choose, field } from "../address";
 import { useAnswer } from "../answer";
 import { bytes } from "../format";
 
-const POLL_MS = 60_000;
+export const SIZES_PACE = { pause: 60_000 };
 
 export interface Sizes {
   size: number;
@@ -18,8 +18,7 @@ export function useSizes(sweeps: { id: string; state: string }[]): Record<string
   const states = sweeps.map(({ state }) => state);
   const asks = sweeps.length > 0 && window.winnowReport === undefined;
   return useAnswer<Record<string, Sizes>>(asks ? "sizes" : undefined,
-    { runs: sweeps.map(({ id }) => id).join() }, states.includes("running") ? POLL_MS : 0,
-    states.join()).data ?? {};
+    { runs: sweeps.map(({ id }) => id).join() }, SIZES_PACE, states.join()).data ?? {};
 }
 
 /** The head of a column of sizes, with their sum. A click puts the largest first. */

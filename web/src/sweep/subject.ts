@@ -5,6 +5,7 @@ import { address, field, linkTo } from "../address";
 import { useAnswer, useChanges, useSteps } from "../answer";
 import type { Answer } from "../answer";
 import { get } from "../api";
+import { SLOW_MS } from "../live";
 import type { Summary, Sweep, Trial } from "../types";
 
 export interface Subject extends Sweep, Omit<Summary, keyof Sweep> {
@@ -46,7 +47,7 @@ export function trialCount({ trials }: Subject): number {
   return Object.values(trials).reduce((sum, number) => sum + number, 0);
 }
 
-/** Grows whenever a trial starts or ends. */
+/** Grows whenever a trial starts or ends, and falls with a retry. */
 function activity(subject: Subject): number {
   const { queued, running } = subject.trials;
   return 2 * (trialCount(subject) - queued) - running;
@@ -70,8 +71,10 @@ export function useVersions(subject: Subject): Versions {
   const { live, trials } = subject;
   // An interruption changes the rows, but no count.
   const interruptions = useChanges(String(subject.interrupted), 0);
-  const exclusions = useChanges(String(subject.excluded), 0);
-  const counted = { version: activity(subject) + interruptions + exclusions,
+  // Nor does a retry that is over before the next summary.
+  const exclusions = useChanges(String([subject.excluded, subject.end_time]), 0);
+  const starts = useChanges(String(activity(subject)), 0);
+  const counted = { version: starts + interruptions + exclusions,
     step: useSteps(activity(subject), 0.02, !live) + exclusions,
     modelStep: useSteps(trials.finished + trials.pruned, 0.1, !live) + exclusions };
   const version = useChanges(subject.version, 0) + interruptions;
@@ -91,11 +94,11 @@ export function query<T>(subject: Subject, route: string, fields: Fields = {},
   return get<T>(`sweeps/${subject.id}/${route}`, { ...subject.objective, ...fields }, signal);
 }
 
-/** Requests nothing without a route, and again for each `version`. */
+/** Requests nothing without a route. Each `version` reloads immediately, other changes later. */
 export function useQuery<T>(subject: Subject, route: string | undefined, fields: Fields,
                             version: string | number | undefined, every = 0): Answer<T> {
   return useAnswer<T>(route === undefined ? undefined : `sweeps/${subject.id}/${route}`,
-    { ...subject.objective, ...fields }, every, version);
+    { ...subject.objective, ...fields }, { pause: SLOW_MS, every }, version);
 }
 
 export function trialName(subject: Subject, number: number, name?: string | null): string {
@@ -122,7 +125,8 @@ export async function openTrial(subject: Subject, number: number): Promise<void>
 }
 
 /** It takes the baseline along. */
-export function compareLink(runs: string[]): string {
+export function compareLink(runs: string[], fields: Record<string, string> = {}): string {
   const baseline = field("baseline");
-  return linkTo(["compare"], { runs: runs.join(","), ...baseline === "" ? {} : { baseline } });
+  return linkTo(["compare"],
+    { runs: runs.join(","), ...fields, ...baseline === "" ? {} : { baseline } });
 }

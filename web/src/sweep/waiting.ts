@@ -8,7 +8,8 @@ const POLL_MS = 2000;
 /** Returns a function that completes any of these sweeps. One that waits needs no command. */
 export function useWaiting(sweeps: Pick<Sweep, "state">[]): <T extends Sweep>(sweep: T) => T {
   const asks = window.winnowReport === undefined && sweeps.some(({ state }) => state === "running");
-  const { data } = useAnswer<Record<string, string>>(asks ? "waiting" : undefined, {}, POLL_MS);
+  const { data } = useAnswer<Record<string, string>>(asks ? "waiting" : undefined, {},
+    { every: POLL_MS });
   return (sweep) => (data?.[sweep.id] === undefined || sweep.state !== "running" ? sweep
     : { ...sweep, waiting: data[sweep.id], next: undefined });
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The runs below the rows of the table, which expand to any depth.
-import { useEffect, useState } from "preact/hooks";
 import { get } from "../api";
+import { useLoad } from "../load";
 import type { Subject } from "../sweep/subject";
 
 export interface Child {
@@ -28,31 +28,26 @@ export interface Children {
 const CHILDREN_MAX = 200;
 const METRICS_MAX = 6;
 
-async function fetchChildren(subject: Subject, chosen: string[], parent: string):
-Promise<Children> {
+async function fetchChildren(subject: Subject, chosen: string[], parent: string,
+                             signal: AbortSignal): Promise<Children> {
   const scope = { parent, internal: 1 };
-  const keys = await get<{ metrics: { name: string }[] }>("keys", { ...scope, limit: METRICS_MAX });
+  const keys = await get<{ metrics: { name: string }[] }>("keys", { ...scope, limit: METRICS_MAX },
+    signal);
   const metrics = new Set([subject.metric, ...keys.metrics.map(({ name }) => name)]);
   metrics.delete("");
   const columns = [...new Set([...[...metrics].map((name) => "metrics." + name), ...chosen])];
   return get<Children>("tree", { ...scope, first_run: 1, order_by: "start_time, run_name",
-    limit: CHILDREN_MAX, columns: JSON.stringify(columns) });
+    limit: CHILDREN_MAX, columns: JSON.stringify(columns) }, signal);
 }
 
 /** The children of the expanded runs, by the id of their parent. */
 export function useChildren(subject: Subject, chosen: string[], expanded: string[]):
 Map<string, Children> {
-  const [loaded, setLoaded] = useState(new Map<string, Children>());
-  useEffect(() => {
-    for (const parent of expanded) {
-      void fetchChildren(subject, chosen, parent)
-        .catch((error: unknown) => ({ total: 0, rows: [], error: (error as Error).message }))
-        .then((children) => {
-          setLoaded((before) => new Map(before).set(parent, children));
-        });
-    }
-  }, [expanded.join(), chosen.join(), subject.version, subject.interrupted]);
-  return new Map([...loaded].filter(([parent]) => expanded.includes(parent)));
+  const { data: loaded = [] } = useLoad((signal) => Promise.all(expanded.map(async (parent) =>
+    [parent, await fetchChildren(subject, chosen, parent, signal).catch((error: unknown) =>
+      ({ total: 0, rows: [], error: (error as Error).message }))] as const)),
+  [expanded.join(), chosen.join()]);
+  return new Map(loaded.filter(([parent]) => expanded.includes(parent)));
 }
 
 /** A row below a trial: a child, or a remark on the children of `parent`. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fetches the order of a table's trials: the first screen immediately, then the rest.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { SLOW_MS } from "../live";
+import { useReloads } from "../load";
 import { query } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
@@ -48,6 +50,7 @@ Order {
   const [order, setOrder] = useState<Order & { of: string }>(
     { numbers: [], whole: false, busy: true, of: "" });
   const of = JSON.stringify([filter, sort, runningFirst, step]);
+  const reloads = useReloads(SLOW_MS);
   const latest = useRef(order);
   latest.current = order;
   useLayoutEffect(() => { // the server looks while the plots are drawn
@@ -86,6 +89,6 @@ Order {
     return () => {
       end.abort();
     };
-  }, [of, version]);
+  }, [of, version, reloads]);
   return { ...order, busy: order.busy || order.of !== of };
 }

@@ -1,28 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fetches and caches table rows as they scroll into view.
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { useCallback, useRef, useState } from "preact/hooks";
+import { NORMAL_MS } from "../live";
+import { useReloads } from "../load";
 import { query } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
 
 const AT_ONCE = 200;
-/** Trials that ended may be run again, or get children. */
-const ENDED_MS = 10_000;
-/** A running trial prints lines without a change of the sweep's version. */
-const RUNNING_MS = 3000;
 
 interface Kept {
   trial: Trial;
   version: number;
-  at: number;
-}
-
-function isFresh(subject: Subject, kept: Kept | undefined, version: number): boolean {
-  if (kept?.trial.state === "running" && Date.now() - kept.at > RUNNING_MS / 2) {
-    return false;
-  }
-  return kept !== undefined && (kept.version >= version || (subject.version === undefined &&
-    kept.trial.end_time !== undefined && Date.now() - kept.at < ENDED_MS));
 }
 
 export interface Rows {
@@ -32,46 +21,33 @@ export interface Rows {
   keep: (trials: Trial[]) => void;
 }
 
-export function useRows(subject: Subject, version: number): Rows {
+export function useRows(subject: Subject, ofSubject: number): Rows {
+  const version = ofSubject + useReloads(NORMAL_MS);
   const kept = useRef(new Map<number, Kept>());
-  const asked = useRef(new Set<number>());
+  /** The version for which each row was last requested. */
+  const asked = useRef(new Map<number, number>());
   const [, redraw] = useState(0);
-  const [tick, setTick] = useState(0);
-  useEffect(() => {
-    const timer = setInterval(() => {
-      if (!document.hidden && window.winnowReport === undefined &&
-        [...kept.current.values()].some(({ trial }) => trial.state === "running")) {
-        setTick(Date.now());
-      }
-    }, RUNNING_MS);
-    return () => {
-      clearInterval(timer);
-    };
-  }, []);
-  const latest = useRef(version);
-  latest.current = version;
   const keep = useCallback((trials: Trial[]): void => {
-    trials.forEach((trial) =>
-      kept.current.set(trial.number, { trial, version: latest.current, at: Date.now() }));
-  }, []);
+    for (const trial of trials) {
+      if (version >= (kept.current.get(trial.number)?.version ?? 0)) {
+        kept.current.set(trial.number, { trial, version });
+      }
+    }
+  }, [version]);
   const show = useCallback((numbers: number[]): void => {
-    const missing = numbers.filter((number) => !asked.current.has(number) &&
-      !isFresh(subject, kept.current.get(number), version)).slice(0, AT_ONCE);
+    const missing = numbers.filter((number) => asked.current.get(number) !== version &&
+      kept.current.get(number)?.version !== version).slice(0, AT_ONCE);
     if (missing.length === 0) {
       return;
     }
-    missing.forEach((number) => asked.current.add(number));
-    const fetch = async (): Promise<void> => {
-      try {
-        const trials = await query<Trial[]>(subject, "rows", { numbers: missing.join(",") });
-        keep(trials);
-        redraw((count) => count + 1);
-      } finally {
-        missing.forEach((number) => asked.current.delete(number));
-      }
-    };
-    fetch().catch(() => undefined); // the rows stay blank, and the summary reports the failure
-  }, [version, tick]);
+    missing.forEach((number) => asked.current.set(number, version));
+    query<Trial[]>(subject, "rows", { numbers: missing.join(",") }).then((trials) => {
+      keep(trials);
+      redraw((count) => count + 1);
+    }, () => { // the rows stay blank, and the summary reports the failure
+      missing.forEach((number) => asked.current.delete(number));
+    });
+  }, [version]);
   const row = useCallback((number: number) => kept.current.get(number)?.trial, []);
   return { row, show, keep };
 }

@@ -21,16 +21,26 @@ export async function saveJson(sweep: Subject, numbers: number[]): Promise<void>
 const COLUMNS = ["value", "step", "attempts", "run_id", "agent", "cause", "start_time", "end_time",
   "cpu_ms", "memory_bytes"] as const;
 
-/** The columns of `winnow trials -o csv`, which `winnow import` reads. `chosen` replaces their
- * parameters, and adds metrics and tags. */
-export async function saveCsv(sweep: Subject, numbers: number[], chosen: string[] | undefined):
-Promise<void> {
+const LAST_COLUMNS = ["runs", "spread", "excluded", "exclusion_reason"] as const;
+
+/** The columns of `winnow trials -o csv`, which `winnow import` reads, and the table's. Unless
+ * those are the default ones, they replace the parameters. */
+export async function saveCsv(sweep: Subject, numbers: number[], shown: string[],
+                              isDefault: boolean): Promise<void> {
   const trials = await trialsOf(sweep, numbers);
-  const cells = await fetchCells(trials.map((trial) => trial.run_id), chosen ?? []);
-  const keys = chosen ?? [...new Set(trials.flatMap((trial) => Object.keys(trial.params)))]
-    .map((name) => "params." + name);
-  const columns = sweep.logged ? [...COLUMNS, "name" as const] : COLUMNS;
+  const first = !isDefault ? shown
+    : [...new Set(trials.flatMap((trial) => Object.keys(trial.params)))]
+        .map((name) => "params." + name);
+  const further = isDefault ? shown.filter((key) => key.startsWith("metrics.")) : [];
+  const cells = await fetchCells(trials.map((trial) => trial.run_id), isDefault ? further : shown);
+  const columns = [...COLUMNS, ...sweep.logged ? ["name" as const] : [], ...LAST_COLUMNS];
+  // `value` is the objective of the sweep's file.
+  const isOther = !sweep.logged && sweep.objective["metric"] !== undefined;
+  const header = ["number", "state", ...first,
+    ...columns.map((name) => (name === "value" && isOther ? "metrics." + sweep.metric : name)),
+    ...further];
   const lines = trials.map((trial): unknown[] => [trial.number, trial.state,
-    ...valuesOf(trial, keys, cells), ...columns.map((name) => trial[name])]);
-  download(`${sweep.name}.csv`, csv([["number", "state", ...keys, ...columns], ...lines]));
+    ...valuesOf(trial, first, cells), ...columns.map((name) => trial[name]),
+    ...valuesOf(trial, further, cells)]);
+  download(`${sweep.name}.csv`, csv([header, ...lines]));
 }

@@ -5,12 +5,13 @@ import { useCallback, useState } from "preact/hooks";
 import { choose, field, itemsOf, linkTo, toggle } from "../address";
 import { BaselineChip, BaselinePin, changeOf, Difference, goalOf } from "../compare/baseline";
 import { CompareBox, CompareButton } from "../compare/ticks";
+import { now } from "../connection";
 import { ColumnChooser } from "../experiments/choosers";
 import { chosenColumns } from "../experiments/chosen_columns";
 import type { ChosenColumns } from "../experiments/chosen_columns";
 import { own, searchString, splitKey } from "../experiments/keys";
 import { count, digits, span } from "../format";
-import { useLoad, usePolled } from "../load";
+import { useLoad } from "../load";
 import { StarMark } from "../run/star";
 import { Save } from "../save";
 import { searchKey } from "../sweep/selection";
@@ -28,9 +29,6 @@ import type { Order } from "./order";
 import type { Rows } from "./rows";
 import { saveCsv, saveJson } from "./save";
 import { Window } from "./window";
-
-/** Running trials report metrics without a change of the order. */
-const LIVE_MS = 3000;
 
 interface Props {
   subject: Subject;
@@ -112,7 +110,7 @@ function duration(run: Pick<Trial, "start_time" | "end_time" | "duration_ms">,
                   running: boolean): string {
   const { start_time: start, end_time: end } = run;
   return start === undefined || (end === undefined && !running) ? ""
-    : span(run.duration_ms ?? (end ?? Date.now()) - start);
+    : span(run.duration_ms ?? (end ?? now()) - start);
 }
 
 /** `values` are those of the objective and the chosen columns. */
@@ -153,7 +151,8 @@ function TrialRow({ trial, ...table }: TableProps & { trial: Trial }): JSX.Eleme
   const name = trialName(subject, trial.number, trial.name);
   const missed = trial.missed === undefined ? undefined
     : trial.level === undefined ? `misses ${trial.missed.join(", ")}` : "lower fidelity";
-  const line = trial.state === "failed" ? trial.last_line ?? trial.cause : undefined;
+  const line = trial.state !== "failed" ? undefined
+    : [trial.cause, trial.last_line].filter(Boolean).join(": ");
   const mark = subject.objectives !== undefined ? trial.front === true && "front"
     : best?.has(trial.number) === true && "best";
   return (
@@ -172,7 +171,8 @@ function TrialRow({ trial, ...table }: TableProps & { trial: Trial }): JSX.Eleme
         {trial.continues === undefined ? null
           : <span class="quiet"> from {trial.continues}</span>}</td>
       {latest !== undefined ? <LatestCells {...table} {...{ trial, latest }} />
-        : <ValueCells {...table} baseline={isBaseline ? undefined : baseline}
+        : <ValueCells {...table}
+            baseline={isBaseline || trial.level !== baseline?.level ? undefined : baseline}
             values={[trial.value, ...valuesOf(trial, keys, cells)]} />}
       <td class="number">{duration(trial, stateOf(trial) === "running")}</td>
       <LineCell text={line} />
@@ -212,7 +212,7 @@ function NestedRow({ nested, ...table }: TableProps & { nested: Nested }): JSX.E
   );
 }
 
-function Actions({ subject, order, baseline, columns, isDefault }:
+function Actions({ subject, order, baseline, columns, keys, isDefault }:
 TableProps & { columns: ChosenColumns; isDefault: boolean }): JSX.Element {
   const scope = subject.kind === "experiment" ? { experiments: subject.experiment_id ?? "" }
     : { parent: subject.id };
@@ -222,7 +222,7 @@ TableProps & { columns: ChosenColumns; isDefault: boolean }): JSX.Element {
       <CompareButton noun={subject.noun} />
       {window.winnowReport === undefined ? <ColumnChooser {...{ scope, columns }} /> : null}
       <Save choices={[
-        ["CSV", () => saveCsv(subject, order.numbers, isDefault ? undefined : columns.keys)],
+        ["CSV", () => saveCsv(subject, order.numbers, keys, isDefault)],
         ["JSON", () => saveJson(subject, order.numbers)]]} />
     </>
   );
@@ -250,9 +250,8 @@ export function Trials(given: Props): JSX.Element {
   const ids = [baseline, ...itemsOf(shown).map((number) => rows.row(Number(number)))]
     .flatMap((trial) => trial?.run_id ?? []);
   const further = keys.filter((key) => !isInRows(given, key));
-  const { data: cells } = usePolled((signal) => fetchCells(ids, further, signal),
-    [further.length > 0 && JSON.stringify([ids, further]), further.length > 0 && order.numbers],
-    further.length > 0 && subject.live ? LIVE_MS : 0);
+  const { data: cells } = useLoad((signal) => fetchCells(ids, further, signal),
+    [further.length > 0 && JSON.stringify([ids, further]), further.length > 0 && order.numbers]);
   const props = { ...given, keys, cells, baseline };
   const children = useChildren(subject, keys, itemsOf(field("open")));
   const items: (number | Nested)[] = children.size === 0 ? order.numbers

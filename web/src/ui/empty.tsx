@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a view shows while it has no data.
 import type { ComponentChildren, JSX } from "preact";
+import { isOffline } from "../connection";
 import { px } from "./px";
 
 interface Props {
@@ -24,5 +25,6 @@ export function Empty({ title, children, command }: Props): JSX.Element {
 
 /** Holds the place of data that was requested. `height` keeps the page from jumping. */
 export function Loading({ height }: { height?: number }): JSX.Element {
-  return <div class="loading" aria-busy="true" style={{ height: px(height) }}>Loading…</div>;
+  return <div class="loading" aria-busy="true" style={{ height: px(height) }}>
+    {isOffline() ? "Waiting for the server…" : "Loading…"}</div>;
 }

@@ -54,7 +54,7 @@ JSX.Element {
 }
 
 function ConnectedAgents(): JSX.Element {
-  const { data, error } = useAnswer<Agent[]>("agents", {}, 1000);
+  const { data, error } = useAnswer<Agent[]>("agents", {}, { every: 1000 });
   const { act, said } = useAct();
   const drain = (agent: Agent): void => {
     const undo = agent.draining === true;

@@ -20,7 +20,7 @@ export function ExperimentCharts({ path: [id = ""] }: { path: string[] }): JSX.E
       <PageHeader title={`Charts of ${label}`}
         crumbs={[ALL_EXPERIMENTS, { label, href: linkTo(["experiments", id]) }]}
         actions={<RunFilter text={filter} scope={{ experiments: id }} />} />
-      <SubjectCharts of={field("parent") || `experiment:${id}`} fields={{ filter }} live />
+      <SubjectCharts of={field("parent") || `experiment:${id}`} fields={{ filter }} />
     </>
   );
 }

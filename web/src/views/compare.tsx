@@ -14,13 +14,8 @@ import type { ComparedRun, Comparison } from "../compare/runs";
 import { ComparisonTable } from "../compare/table";
 import { Search } from "../experiments/search";
 import { count } from "../format";
-import { usePolled } from "../load";
-import { Card, Empty, Loading, PageHeader, stateOf } from "../ui";
-
-const LIVE_MS = 3000;
-
-const isLive = ({ runs }: Pick<Comparison, "runs">): boolean =>
-  runs.some((run) => ["running", "queued", "waiting"].includes(stateOf(run)));
+import { useLoad } from "../load";
+import { Card, Empty, Loading, PageHeader } from "../ui";
 
 function Notices({ given, failures }: { given: number; failures: Comparison["failures"] }):
 JSX.Element {
@@ -39,9 +34,9 @@ JSX.Element {
 export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] }): JSX.Element {
   const references = itemsOf(sweep === undefined ? field("runs") : numbers);
   const baseline = field("baseline");
-  const { data } = usePolled((signal) =>
+  const { data } = useLoad((signal) =>
     loadComparison(sweep, references.slice(0, COMPARED_MAX), baseline, signal),
-  [references.join(), baseline], (last) => (isLive(last) ? LIVE_MS : 0));
+  [references.join(), baseline]);
   const { runs = [], failures = [] } = data ?? {};
   const search = field("search");
   const all = field("all") === "1" || runs.length === 1;
@@ -56,9 +51,9 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
   const linkOf = ({ run_id: id, reference }: ComparedRun): string =>
     linkTo(sweep === undefined || reference === id ? ["runs", id] : ["sweeps", sweep, reference]);
   const table = { runs, search, all, linkOf, without };
-  const live = isLive({ runs });
   const ids = runs.map((run) => run.run_id);
-  useColors(ids.map(lineId));
+  const distinct = runs.filter((run, i) => ids.indexOf(run.run_id) === i);
+  useColors(distinct.map((run) => lineId(run.run_id)));
   return (
     <>
       <PageHeader title={runs.length === 0 ? "Compare" : `Compare ${count(runs.length, "run")}`}
@@ -70,7 +65,8 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
             onChange={() => {
               choose({ all: all ? "" : "1" });
             }} /> Only differences</label>
-          {served ? <AddRun ids={ids} /> : null}
+          {served ? <AddRun ids={runs.map((run) =>
+            (run.isVersion === true ? run.reference : run.run_id))} /> : null}
         </>} />
       <Notices given={references.length} failures={failures} />
       {data === undefined ? <Loading /> : runs.length === 0 ? (
@@ -84,9 +80,9 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
             the {ids.includes(baseline) ? "baseline" : "first run"}</>}>
             <ComparisonTable {...table} />
           </Card>
-          {served ? <CodeChanges runs={runs} /> : null}
-          <RunCharts runs={runs} live={live} />
-          <ComparedImages {...{ runs, search, live }} />
+          {served ? <CodeChanges runs={distinct} /> : null}
+          <RunCharts runs={distinct} />
+          <ComparedImages runs={distinct} search={search} />
         </>
       )}
     </>

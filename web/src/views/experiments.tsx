@@ -14,11 +14,10 @@ import { Failure } from "../failure";
 import { time } from "../format";
 import { Scroll } from "../scroll";
 import { availability, may } from "../session";
-import { inChosenOrder, Size, SizeHead } from "../sweep/sizes";
+import { inChosenOrder, Size, SizeHead, SIZES_PACE } from "../sweep/sizes";
 import type { Sizes } from "../sweep/sizes";
 import { Card, Empty, Loading, PageHeader, useListing } from "../ui";
 
-const POLL_MS = 5000;
 const ROWS = 200;
 
 interface RowsProps {
@@ -29,7 +28,7 @@ interface RowsProps {
 }
 
 function Rows({ experiments, chosen, onChoose, onRestore }: RowsProps): JSX.Element {
-  const { data: sizes = {} } = useAnswer<Record<string, Sizes>>("sizes");
+  const { data: sizes = {} } = useAnswer<Record<string, Sizes>>("sizes", {}, SIZES_PACE);
   return (
     <Scroll label="experiments"><table class="rows experiment-list">
       <thead><tr><th>Experiment</th><th class="number">Id</th><th class="number">Runs</th>
@@ -66,7 +65,7 @@ export function Experiments(): JSX.Element {
   const [version, setVersion] = useState(0);
   const [chosen, setChosen] = useState<string[]>([]);
   const { act, said } = useAct();
-  const { data, error } = useAnswer<Experiment[]>("experiments", { view: "all" }, POLL_MS, version);
+  const { data, error } = useAnswer<Experiment[]>("experiments", { view: "all" }, {}, version);
   const view = field("view") === "deleted" ? "deleted" : "active";
   const search = field("search");
   const matches = byLastUse(data ?? []).filter(({ id, name, lifecycle_stage: stage }) =>

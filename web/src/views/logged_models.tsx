@@ -5,9 +5,10 @@ import { itemsOf, linkTo } from "../address";
 import { getTracking, searchTracking } from "../api";
 import { ALL_EXPERIMENTS } from "../experiments/experiment";
 import { Failure } from "../failure";
+import { ModelFiles } from "../files/list";
 import { time } from "../format";
 import { useLoad } from "../load";
-import { lastValues, MetricList } from "../models/metrics";
+import { ModelMetrics } from "../models/metrics";
 import type { ModelMetric } from "../models/metrics";
 import type { Pair } from "../run/tracked";
 import { Scroll } from "../scroll";
@@ -66,6 +67,7 @@ export function LoggedModelView({ path: [id = ""] }: { path: string[] }): JSX.El
             value])} />
         <Values title="Parameters" rows={pairs(params)} />
         <Values title="Tags" rows={pairs(info.tags ?? [])} />
+        <ModelFiles id={info.model_id} />
       </div>
     </>
   );
@@ -95,7 +97,7 @@ export function LoggedModels({ path: [ids = ""] }: { path: string[] }): JSX.Elem
                     <a href={linkTo(["experiments", ids, "models", model.info.model_id])}>
                       {model.info.name}</a></th>
                   <td><Status model={model} /></td>
-                  <td><MetricList values={lastValues(model.data?.metrics)} /></td>
+                  <td><ModelMetrics model={model} /></td>
                   <td>{sourceLink(model)}</td>
                   <td>{time(model.info.creation_timestamp_ms)}</td>
                 </tr>

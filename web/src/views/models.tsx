@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { linkTo } from "../address";
 import { useTracking } from "../answer";
 import { getTracking } from "../api";
+import { CompareButton } from "../compare/ticks";
 import { Failure } from "../failure";
 import { cell, time } from "../format";
 import { Lineage } from "../lineage/trees";
@@ -75,6 +76,7 @@ function Versions({ model, state, only, onChange }: ModelProps): JSX.Element {
             <VersionRow key={version.version} {...{ model, version, onChange }} />
           ))}</tbody>
         </table></Scroll>
+        {versions.length < 2 ? null : <p class="more"><CompareButton noun="version" /></p>}
         {versions.length <= limit ? null : <p class="more"><button onClick={() => {
           setLimit(limit + 4 * VERSIONS);
         }}>Show older versions</button></p>}

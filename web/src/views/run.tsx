@@ -8,10 +8,10 @@ import { ApiError } from "../api";
 import { RunCharts } from "../charts/sources";
 import { Failure } from "../failure";
 import { Images, listArtifacts } from "../files/images";
-import { Files } from "../files/list";
+import { Files, ModelFiles, NoFiles } from "../files/list";
 import { Lineage } from "../lineage/trees";
 import { WorkflowGraph } from "../lineage/workflow";
-import { useLoad, usePolled } from "../load";
+import { useLoad } from "../load";
 import { useMemory } from "../memory";
 import { Attempts } from "../run/attempts";
 import { Children, useChildren } from "../run/children";
@@ -26,6 +26,7 @@ import { Output, RepeatedOutput } from "../run/output";
 import { Params } from "../run/params";
 import { Schedule } from "../run/schedule";
 import { getRun } from "../run/tracked";
+import type { TrackedRun } from "../run/tracked";
 import { useExperimentRights } from "../session";
 import { Events, Why } from "../run/why";
 import type { Explanation, History } from "../run/why";
@@ -33,9 +34,11 @@ import type { RunDetails, Sweep } from "../types";
 import { Card, Empty, Loading, PageHeader, stateOf, TabPanel, Tabs } from "../ui";
 import type { Tab } from "../ui";
 
+/** The log and the reasons for waiting are not in the store. */
 const LIVE_MS = 2000;
-/** An ended run still changes when it is retried or tagged. */
-const ENDED_MS = 10_000;
+
+/** The latest whose files are listed, because each takes a request. */
+const MODELS_MAX = 10;
 
 const TABS: Tab[] = [["overview", "Overview"], ["output", "Output"], ["files", "Files"],
   ["details", "Details"]];
@@ -59,7 +62,7 @@ function NothingLogged({ live }: { live: boolean }): JSX.Element {
 
 /** The parameters of a fold's configuration, and its siblings. */
 function Configuration({ parent }: { parent: RunDetails }): JSX.Element {
-  const family = useChildren(parent.run_id, isLive(parent));
+  const family = useChildren(parent.run_id);
   const name = parent.name ?? parent.run_id.slice(0, 8);
   return (
     <div class="grid">
@@ -76,11 +79,12 @@ function OutputTab({ run, nested }: { run: RunDetails; nested: Child[] }): JSX.E
     ? <RepeatedOutput {...log} runs={runs} /> : <Output {...log} />;
 }
 
-function FilesTab({ run }: { run: RunDetails }): JSX.Element {
+function FilesTab({ run, tracked }: { run: RunDetails; tracked: TrackedRun | undefined }):
+JSX.Element {
+  const models = tracked?.outputs?.model_outputs?.slice(-MODELS_MAX) ?? [];
   const { run_id: id } = run;
   const state = stateOf(run);
-  const { data: files, error } = usePolled((signal) => listArtifacts(id, "", signal), [id, state],
-    isLive(run) ? ENDED_MS : 0);
+  const { data: files, error } = useLoad((signal) => listArtifacts(id, "", signal), [id, state]);
   if (files === undefined) {
     return error === undefined ? <Loading /> : <Failure error={error} />;
   }
@@ -89,7 +93,10 @@ function FilesTab({ run }: { run: RunDetails }): JSX.Element {
       {run.attempts_list === undefined || state !== "running" ? null : <p class="notice">
         Files that the program writes are stored when it ends. Those from{" "}
         <code>mlflow.log_image()</code> or <code>log_artifact()</code> appear at once.</p>}
-      <div class="grid"><Images run={id} files={files} /><Files run={id} files={files} /></div>
+      <div class="grid"><Images run={id} files={files} />
+        {files.length > 0 ? <Files run={id} files={files} />
+          : models.length > 0 ? null : <NoFiles run={run} uri={tracked?.info.artifact_uri} />}
+        {models.map(({ model_id: model }) => <ModelFiles key={model} id={model} />)}</div>
     </>
   );
 }
@@ -103,23 +110,22 @@ interface Props {
 }
 
 function Run({ run, position, version, onChange }: Props): JSX.Element {
-  const { run_id: id, attempts_list: attempts, tags = {} } = run;
+  const { run_id: id, attempts_list: attempts, tags = {}, steps } = run;
   const state = stateOf(run);
   const live = isLive(run);
   const sweep = attempts === undefined ? undefined : run.sweep_id;
   const trial = sweep === undefined ? undefined : `sweeps/${sweep}/trials/${run.number ?? 0}`;
   const { data: explanation } = useAnswer<Explanation>(
-    trial === undefined ? undefined : `${trial}/explain`, {}, 0, state);
+    trial === undefined ? undefined : `${trial}/explain`, {}, {}, state);
   const { data: history } = useAnswer<History>(
-    trial === undefined ? undefined : `${trial}/history`, {}, live ? LIVE_MS : 0, state);
+    trial === undefined ? undefined : `${trial}/history`, {}, { every: live ? LIVE_MS : 0 }, state);
   const { data: tracked } = useLoad((signal) => getRun(id, signal), [id, state, version]);
-  const metrics = useMetrics(run, live);
-  const family = useChildren(id, live);
+  const metrics = useMetrics(run);
+  const family = useChildren(id);
   const { data: parent } = useAnswer<RunDetails>(
-    run.parent_id === undefined ? undefined : `runs/${run.parent_id}`, {}, 0, state);
+    run.parent_id === undefined ? undefined : `runs/${run.parent_id}`, {}, {}, state);
   const isFold = parent !== undefined && parent.run_id === run.parent_id &&
     (parent.folds !== undefined || parent.attempts_list !== undefined);
-  const { steps } = run;
   const hasChildren = family !== undefined && family.runs.length > 0 && steps === undefined;
   const bare = metrics?.length === 0 && family?.runs.length === 0 && trial === undefined &&
     Object.keys(run.params).length === 0;
@@ -136,7 +142,7 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
         <div class="grid"><Params run={run} sweep={sweep} />
           <Metrics run={run} metrics={metrics ?? []} /></div>
         <div class="run-charts">
-          {run.schedule === undefined ? <RunCharts runs={[run]} live={live} />
+          {run.schedule === undefined ? <RunCharts runs={[run]} />
             : <Schedule run={run} members={run.schedule} live={live} />}
         </div>
         <div>
@@ -167,14 +173,17 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
       <Tabs field="at" label="parts of the run" tabs={tabs} open={tab} />
       <TabPanel class="run-panel" field="at" open={tab}>
         {tab === "output" ? <OutputTab key={id} run={run} nested={family?.runs ?? []} />
-          : tab === "files" ? <FilesTab run={run} /> : tab === "details" ? details : overview}
+          : tab === "files" ? <FilesTab {...{ run, tracked }} />
+          : tab === "details" ? details : overview}
       </TabPanel>
     </>
   );
 }
 
+const isMissing = (error?: Error): boolean => error instanceof ApiError && error.status === 404;
+
 function Missing({ error, sweep }: { error: Error; sweep: string | undefined }): JSX.Element {
-  return !(error instanceof ApiError && error.status === 404) ? <Failure error={error} /> : (
+  return !isMissing(error) ? <Failure error={error} /> : (
     <>
       <PageHeader title="Run not found" />
       <Card><Empty title={error.message}>{sweep === undefined
@@ -190,17 +199,14 @@ export function RunView({ path }: { path: string[] }): JSX.Element {
   const place = number === undefined ? `runs/${encodeURIComponent(first)}`
     : `sweeps/${encodeURIComponent(first)}/trials/${encodeURIComponent(number)}`;
   const [version, setVersion] = useState(0);
-  const [every, setEvery] = useState(ENDED_MS);
-  const { data, error } = useAnswer<RunDetails | Sweep>(place, {}, every, version);
+  const { data, error } = useAnswer<RunDetails | Sweep>(place, {}, {}, version);
   useMemory(data !== undefined && "run_id" in data ? data.run_id : undefined);
   useEffect(() => {
-    if (data !== undefined && "run_id" in data) {
-      setEvery(isLive(data) ? LIVE_MS : ENDED_MS);
-    } else if (data !== undefined) { // to MLflow, a sweep is a run too
+    if (data !== undefined && !("run_id" in data)) { // to MLflow, a sweep is a run too
       location.replace(linkTo(["sweeps", data.id]));
     }
   }, [data]);
-  if (data === undefined || !("run_id" in data)) {
+  if (data === undefined || !("run_id" in data) || isMissing(error)) {
     return error === undefined ? <Loading />
       : <Missing error={error} sweep={number === undefined ? undefined : first} />;
   }

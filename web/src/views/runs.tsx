@@ -11,11 +11,11 @@ import { RunTable } from "../experiments/table";
 import type { Experiment, Keys } from "../experiments/types";
 import { Failure } from "../failure";
 import { count } from "../format";
+import { SLOW_MS } from "../live";
 import { useMemory } from "../memory";
 import { Loading, PageHeader, StateBadge } from "../ui";
 import { NotFound } from "./not_found";
 
-const POLL_MS = 10_000;
 const TITLE_NAMES = 3;
 
 function titleOf(names: string[]): string {
@@ -60,14 +60,15 @@ function Header({ ids, found }: { ids: string[]; found: Experiment[] }): JSX.Ele
 /** `path` has the experiments' ids, separated by commas. */
 export function RunsView({ path }: { path: string[] }): JSX.Element {
   const ids = itemsOf(path[0] ?? "");
-  const { data: all } = useAnswer<Experiment[]>("experiments", { view: "all" }, POLL_MS);
+  const { data: all } = useAnswer<Experiment[]>("experiments", { view: "all" });
   const found = all?.filter(({ id }) => ids.includes(id)) ?? [];
   const deleted = field("view") === "" ? found.length > 0 &&
     found.every(({ lifecycle_stage: stage }) => stage === "deleted") : field("view") === "deleted";
   const scope = { experiments: ids.join(","), view: deleted ? "deleted" : "active",
     ...(field("internal") === "1" ? { internal: "1" } : {}) };
   const keyScope = { ...scope, ...(field("parent") === "" ? {} : { parent: field("parent") }) };
-  const { data: keys, error } = useAnswer<Keys>("keys", { ...keyScope, limit: 50 }, POLL_MS);
+  const { data: keys, error } = useAnswer<Keys>("keys", { ...keyScope, limit: 50 },
+    { pause: SLOW_MS });
   useMemory(`experiment:${scope.experiments}`);
   const columns = chosenColumns(keys && defaultsOf(keys));
   const unknown = all === undefined ? [] : ids.filter((id) => !found.some((one) => one.id === id));

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The analysis of a sweep or matrix, of a run with children or of an experiment.
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { Failure } from "../failure";
 import { shortened } from "../format";
 import { Lineage } from "../lineage/trees";
+import { FAST_MS, NORMAL_MS } from "../live";
+import type { Pace } from "../live";
 import { useMemory } from "../memory";
 import { Analysis } from "../sweep/analysis";
 import { Header } from "../sweep/header";
@@ -17,9 +18,13 @@ import { useWaiting } from "../sweep/waiting";
 import type { Summary } from "../types";
 import { Card, Empty, Loading, Prose, stateOf } from "../ui";
 
-/** Between two requests for the summary. That of logged runs costs the server more. */
-function pollMs(subject: Subject | undefined): number {
-  return subject?.live === false ? 5000 : subject?.kind === "sweep" ? 500 : 2000;
+/** The estimate of the remaining time changes without the store. */
+const ESTIMATE_MS = 5000;
+
+/** The summary of logged runs costs the server more. */
+function paceOf({ kind, state, interrupted }: Summary): Pace {
+  return kind !== undefined && kind !== "sweep" ? { pause: NORMAL_MS }
+    : { pause: FAST_MS, every: state === "running" && interrupted !== true ? ESTIMATE_MS : 0 };
 }
 
 function NoTrials({ subject: { logged, live, name } }: { subject: Subject }): JSX.Element {
@@ -36,16 +41,12 @@ function NoTrials({ subject: { logged, live, name } }: { subject: Subject }): JS
 
 export function SweepView({ path: [id = "last"] }: { path: string[] }): JSX.Element {
   const requested = requestedObjective();
-  const [every, setEvery] = useState(pollMs(undefined));
   const { data, error } = useAnswer<Summary>(`sweeps/${encodeURIComponent(id)}/summary`,
-    { ...requested, plotted: 1 }, every);
+    { ...requested, plotted: 1 }, paceOf);
   useMemory(data?.id);
   const plain = data && subjectOf(data);
   const withReason = useWaiting(plain?.logged === false ? [plain] : []);
   const subject = plain && withReason(plain);
-  useEffect(() => {
-    setEvery(pollMs(subject));
-  }, [pollMs(subject)]);
   const failure = error && (
     <>
       <Failure error={error} />

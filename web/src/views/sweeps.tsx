@@ -20,7 +20,6 @@ import { useWaiting } from "../sweep/waiting";
 import type { Sweep } from "../types";
 import { Card, Empty, Loading, PageHeader, Prose, StateBadge, stateOf, useListing } from "../ui";
 
-const POLL_MS = 3000;
 const ROWS = 25;
 /** The server looks for the best child of each. */
 const PARENTS_MAX = 50;
@@ -160,11 +159,10 @@ function Welcome(): JSX.Element {
 }
 
 export function Sweeps(): JSX.Element {
-  const sweeps = useAnswer<ListedSweep[]>("sweeps", { matrices: 1 }, POLL_MS);
+  const sweeps = useAnswer<ListedSweep[]>("sweeps", { matrices: 1 });
   const withReason = useWaiting(sweeps.data ?? []);
-  const parents = useAnswer<RunPage>("tree", { parents: 1, columns: "[]", limit: PARENTS_MAX },
-    POLL_MS);
-  const { data: experiments } = useAnswer<Experiment[]>("experiments", {}, 2 * POLL_MS);
+  const parents = useAnswer<RunPage>("tree", { parents: 1, columns: "[]", limit: PARENTS_MAX });
+  const { data: experiments } = useAnswer<Experiment[]>("experiments");
   const error = sweeps.error ?? parents.error;
   const internal = sweeps.data?.filter((sweep) => sweep.internal === true).length ?? 0;
   const deleted = sweeps.data?.filter((sweep) => sweep.deleted === true).length ?? 0;

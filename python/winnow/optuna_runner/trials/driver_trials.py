@@ -169,6 +169,8 @@ class DriverTrial:
         except (server.TrialStopped, WinnowError, OSError):
             if not self.delegate.is_stopped():
                 raise
+            # The stop is raised at any point, also within the supervisor's own cleanup.
+            self._shared.driver.supervisor.forget(self.entry)
 
 
 @contextlib.contextmanager

@@ -105,10 +105,12 @@ class _Manager:
             inherited.close()
         os.environ.update(first.variables(*_GPU_VARIABLES))
         _fork.limit_threads(first.variables("_NUM_THREADS", "LOKY_MAX_CPU_COUNT"))
+        ports = first.variables("MASTER_PORT").keys() - os.environ.keys()
         output = server.Output(echoes=False)
         with self._session() as run_trial:
             while descriptors := socket.recv_fds(link, 1, 1)[1]:
                 trial = server.DelegatedTrial(socket.socket(fileno=descriptors[0]))
+                os.environ.update({name: trial.environment[name] for name in ports})
                 with trial.connection, trial.entered(), output.logged(trial):
                     status = run_trial()
                 if _fork.uses_gpu():  # Its memory would make the device look busy to the agent.

@@ -26,20 +26,18 @@ static enum err_code sh(const char *line,
     return command_run(&command, out, err);
 }
 
-static void test_output(void **state)
+static void test_output(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     assert_ok(sh("read x; echo \"<$x>\"; echo no >&2", NULL, &out, &err), &err);
     assert_string_equal(strbuf_cstr(&out), "<>\n"); /* nothing on standard input */
     assert_ok(sh("echo ignored", NULL, NULL, &err), &err);
 }
 
-static void test_input(void **state)
+static void test_input(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(1 << 20);
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1 << 20);
     static const char *const argv[] = { "cat", NULL };
@@ -63,10 +61,9 @@ static bool runs(int64_t pid)
 }
 
 /* Whatever it started ends with it, and both outputs are one. */
-static void test_alone(void **state)
+static void test_alone(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     static const char *const argv[] = {
         "sh", "-c",
@@ -85,11 +82,10 @@ static void test_alone(void **state)
     assert_false(runs(pid));
 }
 
-static void test_large_files(void **state)
+static void test_large_files(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_init(&dir);
     const char *path = tmpdir_path(&dir, "file");
     /* The limit comes just after the start; never, and the test fails by its time. */
@@ -105,10 +101,9 @@ static void test_large_files(void **state)
     assert_int_equal(status.st_size, 102400);
 }
 
-static void test_more_than_fits(void **state)
+static void test_more_than_fits(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(10);
     assert_ok(sh("i=0; while [ $i -lt 9999 ]; do echo 0123456789; i=$((i+1)); done",
                  NULL, &out, &err),
@@ -117,11 +112,10 @@ static void test_more_than_fits(void **state)
     assert_true(out.toobig);
 }
 
-static void test_environment(void **state)
+static void test_environment(void **)
 {
-    UNUSED(state);
     static const char *const changes[] = { "WINNOW_A=new", "WINNOW_B", NULL };
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     setenv("WINNOW_A", "old", 1);
     setenv("WINNOW_B", "old", 1);
@@ -130,10 +124,9 @@ static void test_environment(void **state)
     assert_string_equal(strbuf_cstr(&out), "new--old\n");
 }
 
-static void test_failures(void **state)
+static void test_failures(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(sh("echo first >&2; echo 'fatal: why' >&2; echo 'fatal: so' >&2; echo "
                    "advice >&2; exit 3",
                    NULL, NULL, &err),
@@ -147,20 +140,18 @@ static void test_failures(void **state)
     assert_code(command_run(&none, NULL, &err), ERR_NOTFOUND);
 }
 
-static void test_time(void **state)
+static void test_time(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     const char *const argv[] = { "sleep", "60", NULL };
     const struct command slow = { .argv = argv, .timeout_ms = 20 };
     assert_code(command_run(&slow, NULL, &err), ERR_TIMEOUT);
 }
 
 /* Its end counts, not that of what it left behind, which holds the same pipes. */
-static void test_left_behind(void **state)
+static void test_left_behind(void **)
 {
-    UNUSED(state);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
     struct mono begin = clock_mono();
     assert_ok(sh("sleep 50 & echo $!", NULL, &out, &err), &err);

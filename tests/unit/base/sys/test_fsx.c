@@ -17,7 +17,7 @@
 static void check_content(const char *path, const char *expected)
 {
     AUTO_STRBUF struct strbuf buf = STRBUF_INIT(100000);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(path, &buf, &err), &err);
     assert_string_equal(strbuf_cstr(&buf), expected);
 }
@@ -35,9 +35,8 @@ static size_t entries_of(const char *path)
     return n - 2;
 }
 
-static void joins_paths(void **state)
+static void joins_paths(void **)
 {
-    UNUSED(state);
     static const char *const cases[][3] = {
         { "a", "b", "a/b" }, { "a//", "b", "a/b" }, { "/", "b", "/b" },
         { "", "b", "b" },    { "a", "/b", "/b" },   { "a/b", "c/d", "a/b/c/d" }
@@ -48,12 +47,11 @@ static void joins_paths(void **state)
     }
 }
 
-static void makes_folders_and_says_what_is_in_the_way(void **state)
+static void makes_folders_and_says_what_is_in_the_way(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     const char *deep = tmpdir_path(&dir, "a/b//c");
     assert_ok(fsx_mkdirs(deep, 0755, &err), &err);
     assert_ok(fsx_mkdirs(deep, 0755, &err), &err);
@@ -64,12 +62,11 @@ static void makes_folders_and_says_what_is_in_the_way(void **state)
     assert_code(fsx_mkdirs(tmpdir_path(&dir, "file"), 0755, &err), ERR_EXISTS);
 }
 
-static void writes_atomically_with_mode(void **state)
+static void writes_atomically_with_mode(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     const char *path = tmpdir_path(&dir, "f");
     assert_ok(fsx_write_atomic(path, "one", 3, 0600, &err), &err);
     assert_ok(fsx_write_atomic(path, "two", 3, 0640, &err), &err);
@@ -89,12 +86,11 @@ static void writes_atomically_with_mode(void **state)
 }
 
 /* `-o /dev/null` by root once left a file there. */
-static void output_replaces_files_only(void **state)
+static void output_replaces_files_only(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     struct stat status;
     char got[8] = "";
     const char *file = tmpdir_path(&dir, "file");
@@ -117,12 +113,11 @@ static void output_replaces_files_only(void **state)
     close(fd);
 }
 
-static void reads_with_a_limit(void **state)
+static void reads_with_a_limit(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     const char *path = tmpdir_write(&dir, "f", "12345");
     AUTO_STRBUF struct strbuf exact = STRBUF_INIT(5);
     assert_ok(fsx_read_file(path, &exact, &err), &err);
@@ -133,12 +128,11 @@ static void reads_with_a_limit(void **state)
     assert_int_not_equal(fsx_read_file(dir.path, &small, &err), ERR_OK);
 }
 
-static void removes_trees_without_following_links(void **state)
+static void removes_trees_without_following_links(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     tmpdir_write(&dir, "outside", "keep");
     const char *tree = tmpdir_path(&dir, "tree");
     assert_ok(fsx_mkdirs(tmpdir_path(&dir, "tree/a/b/c"), 0755, &err), &err);
@@ -156,12 +150,11 @@ static void removes_trees_without_following_links(void **state)
     assert_false(fsx_exists(tmpdir_path(&dir, "outside")));
 }
 
-static void removes_trees_of_any_depth(void **state)
+static void removes_trees_of_any_depth(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     const char *tree = tmpdir_path(&dir, "deep");
     int at = open(dir.path, O_RDONLY | O_DIRECTORY);
     const char *name = "deep";
@@ -179,12 +172,11 @@ static void removes_trees_of_any_depth(void **state)
     assert_false(fsx_exists(tree));
 }
 
-static void copies_trees(void **state)
+static void copies_trees(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     const char *from = tmpdir_path(&dir, "from");
     const char *to = tmpdir_path(&dir, "to");
     assert_ok(fsx_mkdirs(tmpdir_path(&dir, "from/sub/.git"), 0755, &err), &err);
@@ -214,12 +206,11 @@ static void copies_trees(void **state)
     assert_code(fsx_copy_tree(from, to, NULL, 0, &err), ERR_EXISTS);
 }
 
-static void failed_copies_leave_nothing(void **state)
+static void failed_copies_leave_nothing(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     const char *to = tmpdir_path(&dir, "to");
     assert_ok(fsx_mkdirs(tmpdir_path(&dir, "from/sub"), 0755, &err), &err);
     assert_int_equal(mkfifo(tmpdir_path(&dir, "from/sub/pipe"), 0600), 0);
@@ -234,12 +225,11 @@ static void failed_copies_leave_nothing(void **state)
 }
 
 /* Who looks at a lock sees what its holder wrote, as long as the holder lives. */
-static void lock_carries_a_note(void **state)
+static void lock_carries_a_note(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     const char *path = tmpdir_path(&dir, "lock");
     int fd = -1;
     assert_false(fsx_lock_is_noted(path, "disk full"));
@@ -266,12 +256,11 @@ static void lock_carries_a_note(void **state)
     assert_false(fsx_lock_is_noted(path, "disk full"));
 }
 
-static void lock_names_its_holder(void **state)
+static void lock_names_its_holder(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     const char *path = tmpdir_path(&dir, "lock");
     int ready[2];
     int done[2];
@@ -308,22 +297,20 @@ static void lock_names_its_holder(void **state)
     close(ready[1]);
 }
 
-static void free_space_is_known(void **state)
+static void free_space_is_known(void **)
 {
-    UNUSED(state);
     uint64_t bytes = 0;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_free_bytes("/", &bytes, &err), &err);
     assert_true(bytes > 0);
     assert_code(fsx_free_bytes("/no/such/place", &bytes, &err), ERR_NOTFOUND);
 }
 
-static void never_recreates_an_anchored_directory(void **state)
+static void never_recreates_an_anchored_directory(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *project = mem_strdup(tmpdir_path(&dir, "project"));
     AUTO_FREE char *home = fsx_path_join(project, "home");
     assert_ok(fsx_mkdirs(tmpdir_path(&dir, "project/home/mark"), 0700, &err), &err);

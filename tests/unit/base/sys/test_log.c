@@ -15,9 +15,8 @@ struct captured {
     size_t lines;
 };
 
-static void capture(void *arg, enum log_level level, struct str line)
+static void capture(void *arg, enum log_level, struct str line)
 {
-    UNUSED(level);
     struct captured *captured = arg;
     memcpy(captured->text, line.ptr, line.len);
     captured->text[line.len] = '\0';
@@ -26,26 +25,23 @@ static void capture(void *arg, enum log_level level, struct str line)
 
 static struct captured captured;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    UNUSED(state);
     captured.lines = 0;
     log_setup(capture, &captured, LOG_LEVEL_INFO);
     return 0;
 }
 
-static void line_has_time_level_event_and_fields(void **state)
+static void line_has_time_level_event_and_fields(void **)
 {
-    UNUSED(state);
     log_info("trial.start", "trial=%d agent=%s", 7, "a1");
     assert_int_equal(captured.lines, 1);
     assert_int_equal(captured.text[23], 'Z');
     assert_string_equal(captured.text + 24, " info trial.start trial=7 agent=a1");
 }
 
-static void levels_filter(void **state)
+static void levels_filter(void **)
 {
-    UNUSED(state);
     log_debug("x", "a=%d", 1);
     assert_int_equal(captured.lines, 0);
     log_set_level(LOG_LEVEL_ERROR);
@@ -55,9 +51,8 @@ static void levels_filter(void **state)
     assert_int_equal(captured.lines, 1);
 }
 
-static void outside_text_cannot_forge_a_line(void **state)
+static void outside_text_cannot_forge_a_line(void **)
 {
-    UNUSED(state);
     log_info("x", "name=%s", "a\nb\x1b[31m");
     assert_null(strchr(captured.text, '\n'));
     assert_null(strchr(captured.text, '\x1b'));
@@ -73,24 +68,22 @@ static void outside_text_cannot_forge_a_line(void **state)
                         "longpla");
 }
 
-static void overlong_line_is_dropped_to_its_head(void **state)
+static void overlong_line_is_dropped_to_its_head(void **)
 {
-    UNUSED(state);
     AUTO_FREE char *text = mem_alloc(LINE_BYTES_MAX + 10);
     memset(text, 'x', LINE_BYTES_MAX + 9);
     log_info("big", "v=%s", text);
     assert_string_equal(captured.text + 24, " info big cut=1");
 }
 
-static void clocks_run_forward(void **state)
+static void clocks_run_forward(void **)
 {
-    UNUSED(state);
     struct mono a = clock_mono();
     struct mono b = clock_mono();
     assert_false(mono_before(b, a));
     assert_true(clock_wall().ms > INT64_C(1700000000000));
-    unsigned char bytes[32] = { 0 };
-    unsigned char zero[32] = { 0 };
+    unsigned char bytes[32] = {};
+    unsigned char zero[32] = {};
     clock_entropy(bytes, sizeof bytes);
     assert_memory_not_equal(bytes, zero, sizeof bytes);
 }

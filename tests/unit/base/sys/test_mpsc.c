@@ -14,9 +14,8 @@ enum {
 
 static char marks[PRODUCERS * PER_PRODUCER];
 
-static void keeps_order_and_bounds(void **state)
+static void keeps_order_and_bounds(void **)
 {
-    UNUSED(state);
     struct mpsc *queue = mpsc_create(3);
     void *out[8];
     for (size_t round = 0; round < 5; round++) {
@@ -35,9 +34,8 @@ static void keeps_order_and_bounds(void **state)
     mpsc_destroy(queue);
 }
 
-static void closed_queue_drains_and_refuses(void **state)
+static void closed_queue_drains_and_refuses(void **)
 {
-    UNUSED(state);
     struct mpsc *queue = mpsc_create(2);
     void *out[2];
     assert_code(mpsc_push(queue, &marks[0]), ERR_OK);
@@ -50,9 +48,8 @@ static void closed_queue_drains_and_refuses(void **state)
     mpsc_destroy(NULL);
 }
 
-static void leftover_items_are_a_bug(void **state)
+static void leftover_items_are_a_bug(void **)
 {
-    UNUSED(state);
     struct mpsc *queue = mpsc_create(1);
     void *out[1];
     assert_code(mpsc_push(queue, &marks[0]), ERR_OK);
@@ -77,9 +74,8 @@ static void *produce(void *arg)
     return NULL;
 }
 
-static void producers_are_heard_in_their_own_order(void **state)
+static void producers_are_heard_in_their_own_order(void **)
 {
-    UNUSED(state);
     struct mpsc *queue = mpsc_create(16);
     pthread_t threads[PRODUCERS];
     struct producer producers[PRODUCERS];
@@ -87,7 +83,7 @@ static void producers_are_heard_in_their_own_order(void **state)
         producers[i] = (struct producer){ queue, i };
         assert_int_equal(pthread_create(&threads[i], NULL, produce, &producers[i]), 0);
     }
-    size_t next[PRODUCERS] = { 0 };
+    size_t next[PRODUCERS] = {};
     size_t total = 0;
     while (total < sizeof marks) {
         void *items[8];
@@ -113,9 +109,8 @@ static void *close_it(void *arg)
     return NULL;
 }
 
-static void closing_wakes_a_waiting_consumer(void **state)
+static void closing_wakes_a_waiting_consumer(void **)
 {
-    UNUSED(state);
     struct mpsc *queue = mpsc_create(1);
     pthread_t thread;
     void *out[1];

@@ -10,7 +10,7 @@
 
 static void check_mode(const char *path, mode_t mode, enum err_code code)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(16);
     assert_int_equal(chmod(path, mode), 0);
     assert_code(secret_file_read(path, &text, &err), code);
@@ -18,11 +18,10 @@ static void check_mode(const char *path, mode_t mode, enum err_code code)
     assert_true(code == ERR_OK || strstr(err.msg, "chmod 600 '") != NULL);
 }
 
-static void reads_what_only_its_owner_may_read(void **state)
+static void reads_what_only_its_owner_may_read(void **)
 {
     static const mode_t open_modes[] = { 0640, 0604, 0620, 0602, 0644 };
     struct tmpdir dir;
-    UNUSED(state);
     tmpdir_init(&dir);
     const char *path = tmpdir_path(&dir, "token");
     assert_code(fsx_write_atomic(path, "x\n", 2, 0600, NULL), ERR_OK);
@@ -34,11 +33,10 @@ static void reads_what_only_its_owner_may_read(void **state)
     tmpdir_fini(&dir);
 }
 
-static void names_a_file_that_is_not_there(void **state)
+static void names_a_file_that_is_not_there(void **)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(16);
-    UNUSED(state);
     assert_code(secret_file_read("nowhere/token", &text, &err), ERR_NOTFOUND);
     assert_non_null(strstr(err.msg, "'nowhere/token'"));
 }

@@ -10,9 +10,8 @@
 #include "tests/lib/test.h"
 
 /* These two replace the C library's. Files that are not empty are over quota. */
-int syncfs(int fd)
+int syncfs(int)
 {
-    UNUSED(fd);
     errno = EDQUOT;
     return -1;
 }
@@ -25,9 +24,8 @@ int fsync(int fd)
     return S_ISREG(status.st_mode) && status.st_size > 0 ? -1 : 0;
 }
 
-static void test_only_own_files_count(void **state)
+static void test_only_own_files_count(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     assert_code(fsx_mkdirs(tmpdir_path(&dir, "own/deep"), 0700, NULL), ERR_OK);

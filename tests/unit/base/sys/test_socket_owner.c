@@ -35,9 +35,8 @@ static int connected(const struct sockaddr_in *address)
     return rc == 0 ? fd : -1;
 }
 
-static void test_own_connection(void **state)
+static void test_own_connection(void **)
 {
-    UNUSED(state);
     struct sockaddr_in address;
     AUTO_FD int listening = listener(&address);
     AUTO_FD int client = connected(&address);
@@ -50,9 +49,8 @@ static void test_own_connection(void **state)
 }
 
 /* A connection that its client has left is nobody's, and never root's. */
-static void test_closed_connection(void **state)
+static void test_closed_connection(void **)
 {
-    UNUSED(state);
     struct sockaddr_in address;
     AUTO_FD int listening = listener(&address);
     int client = connected(&address);
@@ -63,9 +61,8 @@ static void test_closed_connection(void **state)
     assert_int_equal(uid, STRANGER);
 }
 
-static void test_other_user(void **state)
+static void test_other_user(void **)
 {
-    UNUSED(state);
     struct sockaddr_in address;
     AUTO_FD int listening = listener(&address);
     if (geteuid() != 0) {

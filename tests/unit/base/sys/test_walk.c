@@ -22,9 +22,8 @@ static void assert_walk(const char *root, const char *pruned, const char *expect
     assert_int_equal(walk.error, 0);
 }
 
-static void test_tree(void **state)
+static void test_tree(void **)
 {
-    UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     assert_code(fsx_mkdirs(tmpdir_path(&dir, "a/b"), 0700, NULL), ERR_OK);
@@ -35,9 +34,8 @@ static void test_tree(void **state)
     assert_walk(tmpdir_path(&dir, "a/b/loop"), "a", "0:a ");
 }
 
-static void test_missing_root(void **state)
+static void test_missing_root(void **)
 {
-    UNUSED(state);
     AUTO_WALK struct walk walk = walk_open("/no/such/directory");
     assert_false(walk_next(&walk));
     assert_int_equal(walk.error, ENOENT);

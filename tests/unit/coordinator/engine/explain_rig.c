@@ -12,7 +12,7 @@ void explain(const struct engine *engine,
              struct explanation *out)
 {
     uint32_t number = (uint32_t)trial;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(engine_explain(engine, NULL, ref, trial == OF_SWEEP ? NULL : &number, out,
                              &err),
               &err);

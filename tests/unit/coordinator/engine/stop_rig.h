@@ -38,7 +38,7 @@ static inline void points(struct rig *rig,
                           const double *values,
                           size_t len)
 {
-    const uint32_t names[8] = { 0 };
+    const uint32_t names[8] = {};
     int64_t steps[8];
     int64_t times[8];
     const struct trial *trial = engine_trial(rig->engine, at);

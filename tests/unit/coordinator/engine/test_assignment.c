@@ -30,9 +30,8 @@ static const struct agent *agent_of(const struct rig *rig, const char *id)
     return map_str_get(&rig->engine->agents_by_id, str_from(id));
 }
 
-static void reports_of_others_are_discarded(void **state)
+static void reports_of_others_are_discarded(void **)
 {
-    UNUSED(state);
     struct rig rig;
     struct forwarder trial;
     rig_init(&rig);
@@ -42,11 +41,8 @@ static void reports_of_others_are_discarded(void **state)
     size_t before = rig.records.len;
     rig_point(&rig, B, FIRST, 1, 0, 0.5);
     assert_int_equal(rig.records.len, before);
-    assert_code(engine_find_forwarder(rig.engine, B, &FIRST, true, &trial, NULL),
-                ERR_DENIED);
-    assert_code(engine_find_forwarder(rig.engine, B, NULL, false, &trial, NULL),
-                ERR_DENIED);
-    assert_code(engine_find_forwarder(rig.engine, A, NULL, true, &trial, NULL), ERR_OK);
+    assert_code(engine_find_forwarder(rig.engine, B, FIRST, &trial, NULL), ERR_DENIED);
+    assert_code(engine_find_forwarder(rig.engine, A, FIRST, &trial, NULL), ERR_OK);
     assert_int_equal(trial.run_key, engine_trial(rig.engine, FIRST)->run_key);
 
     /* The trial moves on, and each agent keeps its own attempt across a restart. */
@@ -59,14 +55,12 @@ static void reports_of_others_are_discarded(void **state)
     assert_false(agent_may_report(rig.engine, agent_of(&rig, "a"), second));
     assert_false(agent_may_report(rig.engine, agent_of(&rig, "b"), FIRST));
     assert_true(agent_may_report(rig.engine, agent_of(&rig, "b"), second));
-    assert_code(engine_find_forwarder(rig.engine, A, &FIRST, true, &trial, NULL),
-                ERR_DENIED);
+    assert_code(engine_find_forwarder(rig.engine, A, FIRST, &trial, NULL), ERR_DENIED);
     rig_fini(&rig);
 }
 
-static void an_id_cannot_be_taken_over(void **state)
+static void an_id_cannot_be_taken_over(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "host-0123abcd", 1, 1);
@@ -78,13 +72,12 @@ static void an_id_cannot_be_taken_over(void **state)
     rig_fini(&rig);
 }
 
-static void secrets_and_owners_decide_placement(void **state)
+static void secrets_and_owners_decide_placement(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP "secrets: [TOKEN]\n");
-    join(&rig, 1, (struct msg_hello){ .agent_id = "old", .rules = 3 });
+    join(&rig, 1, (struct msg_hello){ .agent_id = "bare" });
     join(&rig, 2,
          (struct msg_hello){ .agent_id = "a", .variables = ",TOKEN_2,A_TOKEN," });
     join(&rig, 3,
@@ -95,9 +88,8 @@ static void secrets_and_owners_decide_placement(void **state)
     rig_fini(&rig);
 }
 
-static void only_assigned_packages_are_served(void **state)
+static void only_assigned_packages_are_served(void **)
 {
-    UNUSED(state);
     static const char hash[] =
         "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
     struct rig rig;

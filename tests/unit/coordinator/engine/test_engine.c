@@ -59,9 +59,8 @@ static void run_all(struct rig *rig, uint64_t peer)
     }
 }
 
-static void test_runs_to_the_budget(void **state)
+static void test_runs_to_the_budget(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -79,9 +78,8 @@ static void test_runs_to_the_budget(void **state)
     finish(&rig, "ten");
 }
 
-static void test_slots_and_prefetch(void **state)
+static void test_slots_and_prefetch(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -101,9 +99,24 @@ static void test_slots_and_prefetch(void **state)
     finish(&rig, "ten");
 }
 
-static void test_parallel_is_kept(void **state)
+static void test_no_prefetch_beside_another_sweep(void **)
 {
-    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    rig_hello(&rig, 1, "a", 1, 2);
+    rig_submit(&rig, HEAD "name: one\nbudget: {trials: 1}\n");
+    rig_submit(&rig, SWEEP_10);
+    rig_clear(&rig);
+    rig_whole(&rig, 1, key(2, 0, 1), "acc", 0.5);
+    assert_int_equal(rig_count(&rig, TO_AGENT_ASSIGN), 1);
+    rig_clear(&rig);
+    rig_whole(&rig, 1, key(1, 0, 1), "acc", 0.5);
+    assert_int_equal(rig_count(&rig, TO_AGENT_ASSIGN), 3);
+    finish(&rig, "ten");
+}
+
+static void test_parallel_is_kept(void **)
+{
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 8);
@@ -116,9 +129,8 @@ static void test_parallel_is_kept(void **state)
     finish(&rig, "par");
 }
 
-static void test_resources_must_fit(void **state)
+static void test_resources_must_fit(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 8);
@@ -133,9 +145,8 @@ static void test_resources_must_fit(void **state)
     finish(&rig, "gpu");
 }
 
-static void test_duplicate_reports_change_nothing(void **state)
+static void test_duplicate_reports_change_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -151,9 +162,8 @@ static void test_duplicate_reports_change_nothing(void **state)
     finish(&rig, "ten");
 }
 
-static void test_gap_asks_to_resend(void **state)
+static void test_gap_asks_to_resend(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -166,9 +176,8 @@ static void test_gap_asks_to_resend(void **state)
     finish(&rig, "ten");
 }
 
-static void test_stranger_is_asked_to_say_hello(void **state)
+static void test_stranger_is_asked_to_say_hello(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP_10);
@@ -178,9 +187,8 @@ static void test_stranger_is_asked_to_say_hello(void **state)
     finish(&rig, "ten");
 }
 
-static void test_lease_over_then_adopted(void **state)
+static void test_lease_over_then_adopted(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -203,9 +211,8 @@ static void test_lease_over_then_adopted(void **state)
     finish(&rig, "four");
 }
 
-static void test_superseded_attempt_is_fenced(void **state)
+static void test_superseded_attempt_is_fenced(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -231,9 +238,8 @@ static void test_superseded_attempt_is_fenced(void **state)
     finish(&rig, "one");
 }
 
-static void test_new_boot_queues_at_once(void **state)
+static void test_new_boot_queues_at_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -248,9 +254,8 @@ static void test_new_boot_queues_at_once(void **state)
     finish(&rig, "one");
 }
 
-static void test_lost_too_often_fails(void **state)
+static void test_lost_too_often_fails(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -263,9 +268,8 @@ static void test_lost_too_often_fails(void **state)
     finish(&rig, "one");
 }
 
-static void test_lost_assignment_is_repeated(void **state)
+static void test_lost_assignment_is_repeated(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -277,9 +281,8 @@ static void test_lost_assignment_is_repeated(void **state)
     finish(&rig, "one");
 }
 
-static void test_restart_keeps_running_attempts(void **state)
+static void test_restart_keeps_running_attempts(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -300,9 +303,8 @@ static void test_restart_keeps_running_attempts(void **state)
     finish(&rig, "four");
 }
 
-static void test_restart_without_the_agent(void **state)
+static void test_restart_without_the_agent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -318,9 +320,8 @@ static void test_restart_without_the_agent(void **state)
     finish(&rig, "one");
 }
 
-static void test_missing_objective_pauses(void **state)
+static void test_missing_objective_pauses(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -335,9 +336,8 @@ static void test_missing_objective_pauses(void **state)
     finish(&rig, "ten");
 }
 
-static void test_nan_objective_fails(void **state)
+static void test_nan_objective_fails(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -348,9 +348,8 @@ static void test_nan_objective_fails(void **state)
     finish(&rig, "ten");
 }
 
-static void test_first_failures_pause_and_resume_starts_afresh(void **state)
+static void test_first_failures_pause_and_resume_starts_afresh(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -370,9 +369,8 @@ static void test_first_failures_pause_and_resume_starts_afresh(void **state)
     finish(&rig, "ten");
 }
 
-static void test_failed_is_retried_within_its_limit(void **state)
+static void test_failed_is_retried_within_its_limit(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -385,9 +383,8 @@ static void test_failed_is_retried_within_its_limit(void **state)
     finish(&rig, "one");
 }
 
-static void test_stop_cancels(void **state)
+static void test_stop_cancels(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -410,9 +407,8 @@ static void test_stop_cancels(void **state)
     finish(&rig, "ten");
 }
 
-static void test_stop_said_again_to_a_returning_agent(void **state)
+static void test_stop_said_again_to_a_returning_agent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -431,9 +427,8 @@ static void test_stop_said_again_to_a_returning_agent(void **state)
     finish(&rig, "one");
 }
 
-static void test_pause_lets_running_ones_go_on(void **state)
+static void test_pause_lets_running_ones_go_on(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -455,9 +450,8 @@ static void test_pause_lets_running_ones_go_on(void **state)
     finish(&rig, "ten");
 }
 
-static void test_target_ends_the_sweep(void **state)
+static void test_target_ends_the_sweep(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -470,9 +464,8 @@ static void test_target_ends_the_sweep(void **state)
     finish(&rig, "t");
 }
 
-static void test_time_budget_counts_running_time_only(void **state)
+static void test_time_budget_counts_running_time_only(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -496,9 +489,8 @@ static void test_time_budget_counts_running_time_only(void **state)
     finish(&rig, "t");
 }
 
-static void test_exhausted_sampler_ends_the_sweep(void **state)
+static void test_exhausted_sampler_ends_the_sweep(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig.points = 3;
@@ -512,9 +504,8 @@ static void test_exhausted_sampler_ends_the_sweep(void **state)
     finish(&rig, "ten");
 }
 
-static void test_enqueued_points_come_first(void **state)
+static void test_enqueued_points_come_first(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -527,15 +518,14 @@ static void test_enqueued_points_come_first(void **state)
     finish(&rig, "ten");
 }
 
-static void test_two_sweeps_share(void **state)
+static void test_two_sweeps_share(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 4);
     rig_submit(&rig, HEAD "name: x\nbudget: {trials: 100}\n");
     rig_submit(&rig, HEAD "name: y\nbudget: {trials: 100}\n");
-    uint32_t given[3] = { 0 };
+    uint32_t given[3] = {};
     for (size_t i = 0; i < rig.sent.len && given[1] + given[2] < 80; i++) {
         struct rig_sent sent = rig.sent.ptr[i];
         if (sent.message.kind == TO_AGENT_STOP) {
@@ -554,9 +544,8 @@ static void test_two_sweeps_share(void **state)
     finish(&rig, "x");
 }
 
-static void test_identity(void **state)
+static void test_identity(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP_4);
@@ -575,9 +564,8 @@ static void test_identity(void **state)
     finish(&rig, "last");
 }
 
-static void test_bad_requests_change_nothing(void **state)
+static void test_bad_requests_change_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     size_t kept = rig.records.len;
@@ -594,9 +582,8 @@ static void test_bad_requests_change_nothing(void **state)
     rig_fini(&rig);
 }
 
-static void test_key_must_match_the_agent(void **state)
+static void test_key_must_match_the_agent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_step(
@@ -611,9 +598,8 @@ static void test_key_must_match_the_agent(void **state)
     rig_fini(&rig);
 }
 
-static void test_full_disk_stops_dispatch(void **state)
+static void test_full_disk_stops_dispatch(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP_4);
@@ -639,9 +625,8 @@ static void fill_disk(struct rig *rig, uint32_t attempt)
     rig_step(rig, event);
 }
 
-static void test_filling_the_disk_twice_pauses(void **state)
+static void test_filling_the_disk_twice_pauses(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -664,9 +649,8 @@ static void test_filling_the_disk_twice_pauses(void **state)
     finish(&rig, "one");
 }
 
-static void test_drain(void **state)
+static void test_drain(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -686,9 +670,8 @@ static void test_drain(void **state)
     finish(&rig, "ten");
 }
 
-static void test_leaving_agent_gets_nothing_more(void **state)
+static void test_leaving_agent_gets_nothing_more(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -706,9 +689,8 @@ static void test_leaving_agent_gets_nothing_more(void **state)
     finish(&rig, "ten");
 }
 
-static void test_log_pieces(void **state)
+static void test_log_pieces(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -734,6 +716,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_runs_to_the_budget),
         TEST(test_slots_and_prefetch),
+        TEST(test_no_prefetch_beside_another_sweep),
         TEST(test_parallel_is_kept),
         TEST(test_resources_must_fit),
         TEST(test_duplicate_reports_change_nothing),

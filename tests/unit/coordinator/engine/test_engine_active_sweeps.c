@@ -46,9 +46,8 @@ static void end_one(struct rig *rig, const char *agent_id, size_t n)
 
 /* Whoever came first, slots end up spread evenly; paused sweeps give theirs to others
  * and get them back. */
-static void slots_are_shared_by_many(void **state)
+static void slots_are_shared_by_many(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, SLOTS);
@@ -76,9 +75,8 @@ static void slots_are_shared_by_many(void **state)
 }
 
 /* Each ends at its own time, the last submitted first. */
-static void the_next_time_budget_is_the_deadline(void **state)
+static void the_next_time_budget_is_the_deadline(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     for (int i = 1; i <= SWEEPS; i++) {

@@ -14,15 +14,13 @@ static double slow(int64_t step)
     return 0.1 + 0.002 * (double)step;
 }
 
-static double near(int64_t step)
+static double near(int64_t)
 {
-    UNUSED(step);
     return 0.7;
 }
 
-static void only_hopeless_trials_stop_in_the_first_round(void **state)
+static void only_hopeless_trials_stop_in_the_first_round(void **)
 {
-    UNUSED(state);
     static double (*const curves[])(int64_t) = { flat, flat, slow, near };
     struct rig rig;
     begin(&rig, "{pruner: auto, explore: 0}", 9);
@@ -41,9 +39,8 @@ static void only_hopeless_trials_stop_in_the_first_round(void **state)
     rig_fini(&rig);
 }
 
-static void a_forecast_follows_the_trials_own_curve(void **state)
+static void a_forecast_follows_the_trials_own_curve(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init_with(&rig, &pruner_registry_all);
     rig_submit(

@@ -31,7 +31,7 @@ static void begin(struct rig *rig, const char *retry)
 static void
 expect_wait(struct rig *rig, uint32_t attempt, enum attempt_end end, int64_t wait_ms)
 {
-    struct mono deadline = { 0 };
+    struct mono deadline = {};
     rig_ended(rig, 1, key(attempt), 1, end);
     rig_clear(rig);
     assert_true(engine_deadline(rig->engine, &deadline));
@@ -45,9 +45,8 @@ expect_wait(struct rig *rig, uint32_t attempt, enum attempt_end end, int64_t wai
                      attempt + 1);
 }
 
-static void test_doubles_up_to_its_most(void **state)
+static void test_doubles_up_to_its_most(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "failed: 100, backoff: 3s");
     static const int64_t waits_s[] = { 3, 6, 12, 24 };
@@ -64,9 +63,8 @@ static void test_doubles_up_to_its_most(void **state)
     rig_fini(&rig);
 }
 
-static void test_each_cause_counts_for_itself(void **state)
+static void test_each_cause_counts_for_itself(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "failed: 9, oom: 9, timeout: 9, backoff: 2s");
     expect_wait(&rig, 1, END_FAILED, 2 * MS_PER_S);
@@ -76,9 +74,8 @@ static void test_each_cause_counts_for_itself(void **state)
     rig_fini(&rig);
 }
 
-static void test_lost_preempted_and_zero_go_at_once(void **state)
+static void test_lost_preempted_and_zero_go_at_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "backoff: 30s");
     rig_started(&rig, 1, key(1), 1);
@@ -116,17 +113,15 @@ static void restart_after(int64_t clock_ms, int64_t left_ms)
     rig_fini(&rig);
 }
 
-static void test_a_restart_keeps_it(void **state)
+static void test_a_restart_keeps_it(void **)
 {
-    UNUSED(state);
     restart_after(5 * MS_PER_S, 15 * MS_PER_S);
     restart_after(20 * MS_PER_S, 0);
     restart_after(-600 * MS_PER_S, 20 * MS_PER_S);
 }
 
-static void test_waiting_trials_are_steered_like_others(void **state)
+static void test_waiting_trials_are_steered_like_others(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "failed: 5, backoff: 20s");
     rig_ended(&rig, 1, key(1), 1, END_FAILED);
@@ -144,14 +139,13 @@ static void test_waiting_trials_are_steered_like_others(void **state)
 }
 
 /* While one trial waits its slot works on another. */
-static void test_the_slot_does_not_wait(void **state)
+static void test_the_slot_does_not_wait(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
     rig_submit(&rig, "sweep: 1\nname: two\ncommand: 'true {n}'\n"
-                     "objective: {metric: acc}\nspace:\n  n: {int: [0, 9]}\n"
+                     "objective: {metric: acc, goal: min}\nspace:\n  n: {int: [0, 9]}\n"
                      "budget: {trials: 2}\nrun: {retry: {failed: 1, backoff: 20s}}\n");
     rig_clear(&rig);
     rig_ended(&rig, 1, key(1), 1, END_FAILED);
@@ -178,9 +172,8 @@ static const char *last_cause(const struct rig *rig)
     return NULL;
 }
 
-static void test_the_cause_names_the_agents(void **state)
+static void test_the_cause_names_the_agents(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "lost: 3");
     rig_started(&rig, 1, key(1), 1);
@@ -201,9 +194,8 @@ static void test_the_cause_names_the_agents(void **state)
     rig_fini(&rig);
 }
 
-static void test_many_agents_are_counted(void **state)
+static void test_many_agents_are_counted(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, HEAD "run: {retry: {failed: 6, backoff: 0s}}\n");

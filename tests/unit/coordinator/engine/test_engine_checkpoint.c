@@ -101,9 +101,8 @@ static void preempt_holder(struct rig *rig, const char *file)
     rig_hello(rig, 2, "b", 1, 1);
 }
 
-static void test_it_waits_for_its_agent(void **state)
+static void test_it_waits_for_its_agent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     lose_holder(&rig, LOCAL);
     /* Others are not kept waiting by it. */
@@ -119,12 +118,12 @@ static void test_it_waits_for_its_agent(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_save_that_was_sent_needs_no_wait(void **state)
+static void test_a_save_that_was_sent_needs_no_wait(void **)
 {
-    UNUSED(state);
     struct rig rig;
-    run_first(&rig,
-              HEAD "name: s\nobjective: {metric: acc}\nrun: {checkpoint: auto}\n");
+    run_first(
+        &rig,
+        HEAD "name: s\nobjective: {metric: acc, goal: min}\nrun: {checkpoint: auto}\n");
     rig_step(&rig, (struct event){
                        .kind = EV_HEARTBEAT, .peer = 1, .as.heartbeat.leaving = true });
     rig_ended(&rig, 1, key(0, 1), 4, END_PREEMPTED);
@@ -136,9 +135,8 @@ static void test_a_save_that_was_sent_needs_no_wait(void **state)
     rig_fini(&rig);
 }
 
-static void test_after_a_lease_it_begins_anew(void **state)
+static void test_after_a_lease_it_begins_anew(void **)
 {
-    UNUSED(state);
     struct rig rig;
     lose_holder(&rig, LOCAL);
     rig_hello(&rig, 3, "c", 1, 20); /* everything else runs */
@@ -147,7 +145,7 @@ static void test_after_a_lease_it_begins_anew(void **state)
     heartbeat(&rig, 3);
     assert_int_not_equal(last_of(&rig, REC_ASSIGNED)->key.trial, 0);
     /* The engine itself knows when the wait is over. */
-    struct mono deadline = { 0 };
+    struct mono deadline = {};
     assert_true(engine_deadline(rig.engine, &deadline));
     assert_int_equal(mono_until_ms(deadline, mono_from_ms(rig.now_ms)), 10);
     rig_clear(&rig);
@@ -164,9 +162,8 @@ static void test_after_a_lease_it_begins_anew(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_restart_gives_a_full_lease(void **state)
+static void test_a_restart_gives_a_full_lease(void **)
 {
-    UNUSED(state);
     struct rig rig;
     lose_holder(&rig, LOCAL);
     rig_advance(&rig, RIG_LEASE_MS - 1);
@@ -177,9 +174,8 @@ static void test_a_restart_gives_a_full_lease(void **state)
     rig_fini(&rig);
 }
 
-static void test_explain_says_what_it_waits_for(void **state)
+static void test_explain_says_what_it_waits_for(void **)
 {
-    UNUSED(state);
     struct rig rig;
     lose_holder(&rig, LOCAL);
     rig_hello(&rig, 3, "c", 1, 20); /* all that can begin has begun */
@@ -198,9 +194,8 @@ static void test_explain_says_what_it_waits_for(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_shared_folder_is_everywhere(void **state)
+static void test_a_shared_folder_is_everywhere(void **)
 {
-    UNUSED(state);
     struct rig rig;
     lose_holder(&rig, SHARED);
     const struct record *assigned = last_of(&rig, REC_ASSIGNED);
@@ -218,9 +213,8 @@ static void finish_second(struct rig *rig, bool resumed, double value)
     rig_ended(rig, 2, key(0, 2), 3, END_EXITED);
 }
 
-static void test_the_value_is_of_both_attempts(void **state)
+static void test_the_value_is_of_both_attempts(void **)
 {
-    UNUSED(state);
     struct rig rig;
     lose_holder(&rig, SHARED);
     finish_second(&rig, true, 0.2);
@@ -233,9 +227,8 @@ static void test_the_value_is_of_both_attempts(void **state)
     rig_fini(&rig);
 }
 
-static void test_without_checkpoint_it_is_of_the_last(void **state)
+static void test_without_checkpoint_it_is_of_the_last(void **)
 {
-    UNUSED(state);
     struct rig rig;
     lose_holder(&rig, SHARED);
     finish_second(&rig, false, 0.2);
@@ -243,9 +236,8 @@ static void test_without_checkpoint_it_is_of_the_last(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_restart_knows_the_first_attempt(void **state)
+static void test_a_restart_knows_the_first_attempt(void **)
 {
-    UNUSED(state);
     struct rig rig;
     lose_holder(&rig, SHARED);
     begins(&rig, 2, key(0, 2), true);
@@ -259,9 +251,8 @@ static void test_a_restart_knows_the_first_attempt(void **state)
 }
 
 /* A resumed attempt that finds nothing more to do has a value all the same. */
-static void test_the_first_attempt_alone_may_have_it(void **state)
+static void test_the_first_attempt_alone_may_have_it(void **)
 {
-    UNUSED(state);
     struct rig rig;
     preempt_holder(&rig, SHARED);
     begins(&rig, 2, key(0, 2), true);
@@ -277,9 +268,8 @@ static bool dropped(const struct rig *rig)
     return rig_message(rig, TO_AGENT_ACK, n - 1)->as.ack.drop_checkpoint;
 }
 
-static void test_what_is_over_is_thrown_away(void **state)
+static void test_what_is_over_is_thrown_away(void **)
 {
-    UNUSED(state);
     struct rig rig;
     preempt_holder(&rig, SHARED);
     rig_clear(&rig);
@@ -295,9 +285,8 @@ static void test_what_is_over_is_thrown_away(void **state)
     rig_fini(&rig);
 }
 
-static void test_what_moved_is_thrown_away(void **state)
+static void test_what_moved_is_thrown_away(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -318,9 +307,8 @@ static void test_what_moved_is_thrown_away(void **state)
 }
 
 /* The request to remove the old checkpoint could arrive after the new one is saved. */
-static void test_a_trial_that_came_back_keeps_its_checkpoint(void **state)
+static void test_a_trial_that_came_back_keeps_its_checkpoint(void **)
 {
-    UNUSED(state);
     struct rig rig;
     run_first(&rig, LOCAL);
     for (uint32_t peer = 2; peer <= 3; peer++) { /* it moves to b, and back to a */
@@ -339,9 +327,8 @@ static void test_a_trial_that_came_back_keeps_its_checkpoint(void **state)
     rig_fini(&rig);
 }
 
-static void test_failed_repeats_need_no_checkpoint_of_the_first_run(void **state)
+static void test_failed_repeats_need_no_checkpoint_of_the_first_run(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 20);
@@ -363,9 +350,8 @@ static void note_last_entry(void *last, const struct engine_curve *curve)
 }
 
 /* After a power loss, the agent gives its made-up end the number of a lost point. */
-static void test_a_late_point_stays_out_of_a_restored_curve(void **state)
+static void test_a_late_point_stays_out_of_a_restored_curve(void **)
 {
-    UNUSED(state);
     struct rig rig;
     uint64_t last = 0;
     const struct report end = { .key = key(0, 1),

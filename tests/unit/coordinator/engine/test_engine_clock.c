@@ -23,7 +23,7 @@ static void begin(struct rig *rig, const char *text)
 
 static void expect_end_after(struct rig *rig, int64_t ms)
 {
-    struct mono deadline = { 0 };
+    struct mono deadline = {};
     assert_true(engine_deadline(rig->engine, &deadline));
     assert_int_equal(deadline.ns, (rig->now_ms + ms) * NS_PER_MS);
     rig_advance(rig, ms - 1);
@@ -32,9 +32,8 @@ static void expect_end_after(struct rig *rig, int64_t ms)
     assert_int_equal(rig_summary(rig, "s").end, SWEEP_END_TIME);
 }
 
-static void test_budget_ignores_a_jump(void **state)
+static void test_budget_ignores_a_jump(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(jumps_ms); i++) {
         struct rig rig;
         begin(&rig, HEAD "budget: {time: 50s}\n");
@@ -49,9 +48,8 @@ static void test_budget_ignores_a_jump(void **state)
     }
 }
 
-static void test_budget_ignores_the_clocks_of_later_coordinators(void **state)
+static void test_budget_ignores_the_clocks_of_later_coordinators(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(jumps_ms); i++) {
         struct rig rig;
         begin(&rig, HEAD "budget: {time: 50s}\n");
@@ -71,9 +69,8 @@ static void test_budget_ignores_the_clocks_of_later_coordinators(void **state)
 }
 
 /* As with trials that run for hours, under coordinators in short batch jobs. */
-static void test_budget_counts_time_without_records(void **state)
+static void test_budget_counts_time_without_records(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD "budget: {time: 1h}\n");
     for (int i = 0; i < 63; i++) {
@@ -84,9 +81,8 @@ static void test_budget_counts_time_without_records(void **state)
     rig_fini(&rig);
 }
 
-static void test_backoff_ignores_a_jump_before_a_restart(void **state)
+static void test_backoff_ignores_a_jump_before_a_restart(void **)
 {
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(jumps_ms); i++) {
         struct rig rig;
         begin(&rig,

@@ -48,7 +48,7 @@ static void point(struct rig *rig,
                   double value)
 {
     const char *name = "acc";
-    const uint32_t names[1] = { 0 };
+    const uint32_t names[1] = {};
     struct report report = { .key = at,
                              .first_seq = seq,
                              .points = { .len = 1,
@@ -81,9 +81,8 @@ static void restart(struct rig *rig, uint64_t peer, const char *agent, uint32_t 
 }
 
 /* Two reports, the agent goes, another one goes on from the checkpoint at step 3. */
-static void patience_counts_earlier_attempts(void **state)
+static void patience_counts_earlier_attempts(void **)
 {
-    UNUSED(state);
     for (int restarts = 0; restarts < 3; restarts++) {
         struct rig rig;
         begin(&rig, "{pruner: patience, patience: 2}");
@@ -109,9 +108,8 @@ static void patience_counts_earlier_attempts(void **state)
 
 /* The first agent is silent; when it is back its trial has gone on elsewhere for long.
  */
-static void what_comes_late_counts_for_no_rule(void **state)
+static void what_comes_late_counts_for_no_rule(void **)
 {
-    UNUSED(state);
     for (int restarts = 0; restarts < 2; restarts++) {
         struct rig rig;
         begin(&rig, "{pruner: patience, patience: 2}");
@@ -138,9 +136,8 @@ static void what_comes_late_counts_for_no_rule(void **state)
 
 /* A finished trial is compared with at the steps of all its attempts, also of those
  * before one that never began. */
-static void finished_trials_keep_their_whole_curve(void **state)
+static void finished_trials_keep_their_whole_curve(void **)
 {
-    UNUSED(state);
     for (int restarts = 0; restarts < 2; restarts++) {
         struct rig rig;
         begin(&rig, "{pruner: median, startup_trials: 1}");
@@ -163,9 +160,8 @@ static void finished_trials_keep_their_whole_curve(void **state)
     }
 }
 
-static void steps_out_of_order_survive_a_restart(void **state)
+static void steps_out_of_order_survive_a_restart(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: median}");
     starts(&rig, 1, key(0, 1), false);
@@ -181,9 +177,8 @@ static void steps_out_of_order_survive_a_restart(void **state)
     rig_fini(&rig);
 }
 
-static void nothing_resumes_without_a_checkpoint_directory(void **state)
+static void nothing_resumes_without_a_checkpoint_directory(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init_with(&rig, &pruner_registry_all);
     rig_submit(&rig, WITHOUT_CHECKPOINTS "stop: {pruner: median}\n");

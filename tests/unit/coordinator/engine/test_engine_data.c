@@ -10,8 +10,9 @@
 #include "core/step_tags.h"
 #include "tests/lib/test.h"
 
-#define HEAD      "sweep: 1\nname: e\ncommand: 'true'\n"
-#define SEARCH    HEAD "objective: {metric: acc}\nspace: {n: {int: [0, 1000]}}\n"
+#define HEAD "sweep: 1\nname: e\ncommand: 'true'\n"
+#define SEARCH                                                                         \
+    HEAD "objective: {metric: acc, goal: min}\nspace: {n: {int: [0, 1000]}}\n"
 #define TRIALS(n) SEARCH "budget: {trials: " #n "}\n"
 #define ZEROS     "00000000000000000000000000000000000000000000000000000000"
 #define INPUT(path, digits)                                                            \
@@ -72,9 +73,8 @@ static void begin(struct rig *rig)
     rig_hello(rig, 1, "a", 1, 4);
 }
 
-static void test_key_decides(void **state)
+static void test_key_decides(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     submit(&rig, (struct call){ .text = HEAD, .key = "a" }, "created");
@@ -92,9 +92,8 @@ static void test_key_decides(void **state)
 }
 
 /* The second caller is so late that the replacement has finished. */
-static void test_two_callers_replace_once(void **state)
+static void test_two_callers_replace_once(void **)
 {
-    UNUSED(state);
     const struct call call = { .text = HEAD,
                                .key = "a",
                                .replaces = "00000001000000000000000000000000" };
@@ -109,9 +108,8 @@ static void test_two_callers_replace_once(void **state)
     rig_fini(&rig);
 }
 
-static void test_failed_command_runs_again(void **state)
+static void test_failed_command_runs_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     submit(&rig, (struct call){ .text = HEAD, .key = "a" }, "created");
@@ -123,9 +121,8 @@ static void test_failed_command_runs_again(void **state)
     rig_fini(&rig);
 }
 
-static void test_search_continues(void **state)
+static void test_search_continues(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     submit(&rig, (struct call){ .text = TRIALS(1), .key = "a" }, "created");
@@ -145,9 +142,8 @@ static void test_search_continues(void **state)
     rig_fini(&rig);
 }
 
-static void test_edited_step_is_not_reused(void **state)
+static void test_edited_step_is_not_reused(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     submit(&rig, (struct call){ .text = TRIALS(1), .key = "a" }, "created");
@@ -159,9 +155,8 @@ static void test_edited_step_is_not_reused(void **state)
     rig_fini(&rig);
 }
 
-static void test_one_version_of_the_data(void **state)
+static void test_one_version_of_the_data(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     submit(&rig, (struct call){ .text = TRIALS(1) "inputs: {raw: a.csv}\n" },
@@ -179,32 +174,6 @@ static void test_one_version_of_the_data(void **state)
     rig_fini(&rig);
 }
 
-static void test_released_agent_gets_no_trials(void **state)
-{
-    UNUSED(state);
-    static const char *const texts[] = { HEAD,
-                                         TRIALS(1) INPUT("a", "aaaaaaaa"),
-                                         TRIALS(1) "outputs: [m]\n",
-                                         TRIALS(1) "code: [a.py]\n",
-                                         TRIALS(1) "params: {a: 1}\n",
-                                         TRIALS(1) };
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-        struct rig rig;
-        rig_init(&rig);
-        submit(&rig, (struct call){ .text = texts[i] }, "created");
-        rig_step(&rig, (struct event){ .kind = EV_HELLO,
-                                       .peer = 1,
-                                       .as.hello = { .agent_id = "old",
-                                                     .host = "h",
-                                                     .boot = 1,
-                                                     .slots = 1,
-                                                     .cpus = 1,
-                                                     .rules = 3 } });
-        assert_int_equal(rig_records(&rig, REC_ASSIGNED), i + 1 == ARRAY_LEN(texts));
-        rig_fini(&rig);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -214,7 +183,7 @@ int main(void)
         TEST(test_search_continues),
         TEST(test_edited_step_is_not_reused),
         TEST(test_one_version_of_the_data),
-        TEST(test_released_agent_gets_no_trials),
+
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

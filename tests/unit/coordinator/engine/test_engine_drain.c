@@ -51,9 +51,8 @@ static void begin(struct rig *rig)
     assert_int_equal(rig->reply_code, ERR_OK);
 }
 
-static void test_a_host_is_drained_with_all_its_agents(void **state)
+static void test_a_host_is_drained_with_all_its_agents(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     static const char *const hosts[] = { "lab.example.org", "lab.example.org", "lab2" };
@@ -74,9 +73,8 @@ static void test_a_host_is_drained_with_all_its_agents(void **state)
     rig_fini(&rig);
 }
 
-static void test_what_runs_ends_and_nothing_follows(void **state)
+static void test_what_runs_ends_and_nothing_follows(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     struct attempt_key last = running_at(&rig, "node7");
@@ -94,9 +92,8 @@ static void test_what_runs_ends_and_nothing_follows(void **state)
     rig_fini(&rig);
 }
 
-static void test_it_outlives_restarts(void **state)
+static void test_it_outlives_restarts(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     drain(&rig, "node7", false);
@@ -111,9 +108,8 @@ static void test_it_outlives_restarts(void **state)
 }
 
 /* What waits there for its slot comes back. */
-static void test_prefetched_attempts_are_called_back(void **state)
+static void test_prefetched_attempts_are_called_back(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     rig_whole(&rig, A, running_at(&rig, "node7"), "acc", 1);
@@ -126,9 +122,8 @@ static void test_prefetched_attempts_are_called_back(void **state)
     rig_fini(&rig);
 }
 
-static void test_which_agent(void **state)
+static void test_which_agent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     drain(&rig, "node8", false);
@@ -154,9 +149,8 @@ static void empty(struct rig *rig, uint64_t peer, const char *id)
     }
 }
 
-static void test_it_is_explained(void **state)
+static void test_it_is_explained(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig);
     empty(&rig, A, "node7");

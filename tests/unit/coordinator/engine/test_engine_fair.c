@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "coordinator/engine/engine_state.h"
 #include "tests/lib/engine_rig.h"
 #include "tests/lib/test.h"
@@ -158,7 +159,7 @@ static double worst_of_hour(const struct taker *takers, size_t len)
         double off = (account->had - account->due) / (AGENTS * SLOTS * HOUR_S);
         print_message("  s%zu: had %.0f of %.0f seconds, off by %.2f %%\n", i + 1,
                       account->had, account->due, off * 100);
-        worst = fabs(off) > worst ? fabs(off) : worst;
+        worst = MAX_OF(fabs(off), worst);
     }
     vec_fini(&hour.running);
     rig_fini(rig);
@@ -166,9 +167,8 @@ static double worst_of_hour(const struct taker *takers, size_t len)
 }
 
 /* Trials of twenty seconds beside others of six minutes. */
-static void weights_are_shares_of_time(void **state)
+static void weights_are_shares_of_time(void **)
 {
-    UNUSED(state);
     const struct taker takers[] = {
         { "weight: 1", NULL, 1, 360, 0, HOUR_S },
         { "weight: 2", NULL, 2, 60, 0, HOUR_S },
@@ -178,9 +178,8 @@ static void weights_are_shares_of_time(void **state)
 }
 
 /* They are asked for points only when there is room. */
-static void also_where_samplers_learn(void **state)
+static void also_where_samplers_learn(void **)
 {
-    UNUSED(state);
     const struct taker takers[] = {
         { "weight: 1", NULL, 1, 20, 0, HOUR_S },
         { "weight: 2", "learning", 2, 240, 0, HOUR_S },
@@ -190,9 +189,8 @@ static void also_where_samplers_learn(void **state)
 }
 
 /* Who comes late gets its part from then on, and nothing for the time before. */
-static void sweeps_come_and_go(void **state)
+static void sweeps_come_and_go(void **)
 {
-    UNUSED(state);
     const struct taker takers[] = {
         { "weight: 1", NULL, 1, 120, 0, HOUR_S },
         { "weight: 5", "learning", 5, 60, 0, 2000 },
@@ -204,9 +202,8 @@ static void sweeps_come_and_go(void **state)
 }
 
 /* Equal ones whose number does not divide the slots. */
-static void equal_sweeps_get_the_same(void **state)
+static void equal_sweeps_get_the_same(void **)
 {
-    UNUSED(state);
     const struct taker takers[] = {
         { "", NULL, 1, 60, 0, HOUR_S },  { "", NULL, 1, 20, 0, HOUR_S },
         { "", NULL, 1, 300, 0, HOUR_S }, { "", NULL, 1, 60, 0, HOUR_S },
@@ -233,7 +230,7 @@ static void end_some(struct rig *rig, uint32_t key, int n)
 {
     const struct agent *agent = map_str_get(&rig->engine->agents_by_id, STR_LIT("a"));
     for (; n > 0; n--) {
-        struct attempt_key found = { 0 };
+        struct attempt_key found = {};
         LIST_FOREACH (node, &agent->attempts) {
             const struct attempt *at = container_of(node, struct attempt, agent_node);
             if (found.sweep == 0 && at->trial->sweep->key == key && !at->prefetch) {
@@ -258,9 +255,8 @@ static void edit(struct rig *rig, const char *sweep, const char *text)
 }
 
 /* Nothing is stopped for it, and everything that comes free is its own. */
-static void higher_priority_goes_first(void **state)
+static void higher_priority_goes_first(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 8);
@@ -283,9 +279,8 @@ static void higher_priority_goes_first(void **state)
     rig_fini(&rig);
 }
 
-static void an_edited_weight_counts_at_once(void **state)
+static void an_edited_weight_counts_at_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 8);
@@ -320,9 +315,8 @@ static void submit_as(struct rig *rig, const char *user, const char *text)
 }
 
 /* Whatever they are entitled to, and however many sweeps they have. */
-static void one_user_has_so_many_slots(void **state)
+static void one_user_has_so_many_slots(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig.engine->user_slots = 4;
@@ -346,9 +340,8 @@ static void one_user_has_so_many_slots(void **state)
 
 /* Ann may have two of eight slots for a while. That others had more meanwhile is not
  * made up for when there are so many that two are too much. */
-static void nothing_is_owed_for_a_limit(void **state)
+static void nothing_is_owed_for_a_limit(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig.engine->user_slots = 6;

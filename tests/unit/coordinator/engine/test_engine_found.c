@@ -25,9 +25,8 @@ static uint32_t count(const struct rig *rig, const char *ref, enum trial_state s
 
 /* A store gives points back behind all events: what they say of time must not count, or
  * it would differ from one restart to the next. */
-static void test_time_does_not_depend_on_where_points_stand(void **state)
+static void test_time_does_not_depend_on_where_points_stand(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -53,9 +52,8 @@ static void test_time_does_not_depend_on_where_points_stand(void **state)
 }
 
 /* A crash between the records of a lease's end must not leave half of it. */
-static void test_restart_finishes_the_end_of_a_lease(void **state)
+static void test_restart_finishes_the_end_of_a_lease(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -74,9 +72,8 @@ static void test_restart_finishes_the_end_of_a_lease(void **state)
 
 /* An adopted attempt may bring a sweep above `parallel`; what was prefetched then would
  * keep it there. */
-static void test_no_prefetch_above_parallel(void **state)
+static void test_no_prefetch_above_parallel(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 3);
@@ -101,9 +98,8 @@ static void test_no_prefetch_above_parallel(void **state)
 
 /* An agent that was away lost what ran, and began what it had waiting: it has no room
  * for one more. */
-static void test_what_waited_and_began_takes_its_room(void **state)
+static void test_what_waited_and_began_takes_its_room(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -137,9 +133,8 @@ static void init_with_collector(struct rig *rig)
     rig_clear(rig);
 }
 
-static void test_collected_start_takes_a_slot(void **state)
+static void test_collected_start_takes_a_slot(void **)
 {
-    UNUSED(state);
     struct rig rig;
     init_with_collector(&rig);
     rig_advance(&rig, RIG_LEASE_MS + 1);
@@ -150,9 +145,8 @@ static void test_collected_start_takes_a_slot(void **state)
     rig_fini(&rig);
 }
 
-static void test_collected_end_is_acknowledged_to_the_agent_too(void **state)
+static void test_collected_end_is_acknowledged_to_the_agent_too(void **)
 {
-    UNUSED(state);
     struct rig rig;
     init_with_collector(&rig);
     rig_whole(&rig, 1, key(1, 1, 1), "acc", 1.0);
@@ -163,9 +157,8 @@ static void test_collected_end_is_acknowledged_to_the_agent_too(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_restarted_agent_falls_silent_before_its_result(void **state)
+static void test_a_restarted_agent_falls_silent_before_its_result(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const struct held_attempt held = {
         .key = key(1, 1, 1), .started = true, .ended = true, .next_seq = 4, .boot = 1
@@ -181,9 +174,8 @@ static void test_a_restarted_agent_falls_silent_before_its_result(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_trial_beyond_the_budget_blocks_no_repeat(void **state)
+static void test_a_trial_beyond_the_budget_blocks_no_repeat(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const char *edited = "sweep: 1\nname: ten\ncommand: 'echo {n}'\n"
                          "objective: {metric: acc, goal: max}\n"
@@ -213,9 +205,8 @@ static void test_a_trial_beyond_the_budget_blocks_no_repeat(void **state)
 
 /* Attempts that never start cost no retry, but there is an end to them: agents know no
  * larger numbers. */
-static void test_attempts_are_bounded(void **state)
+static void test_attempts_are_bounded(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -230,9 +221,8 @@ static void test_attempts_are_bounded(void **state)
 }
 
 /* Trial 1 may be given up instead of ending, and then passes on no slot. */
-static void test_collected_start_takes_a_slot_beside_a_suspect(void **state)
+static void test_collected_start_takes_a_slot_beside_a_suspect(void **)
 {
-    UNUSED(state);
     struct rig rig;
     init_with_collector(&rig);
     rig_advance(&rig, RIG_LEASE_MS + 1);
@@ -262,9 +252,8 @@ static void check_adopted_prefetch(const char *text, uint32_t user_slots)
     rig_fini(&rig);
 }
 
-static void test_adopted_prefetch_counts_before_it_starts(void **state)
+static void test_adopted_prefetch_counts_before_it_starts(void **)
 {
-    UNUSED(state);
     check_adopted_prefetch(SWEEP_10 "run: {parallel: 1}\n", 0);
     check_adopted_prefetch(SWEEP_10, 1);
 }
@@ -277,14 +266,13 @@ static void finish_with_two_results(struct rig *rig, struct attempt_key at)
     rig_ended(rig, 1, at, 4, END_EXITED);
 }
 
-static void test_retried_repeat_joins_the_pareto_front_once(void **state)
+static void test_retried_repeat_joins_the_pareto_front_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
     rig_submit(&rig, "sweep: 1\nname: s\ncommand: 'true {n}'\nrepeats: 3\n"
-                     "objectives: [{metric: acc}, {metric: size}]\n"
+                     "objectives: [{metric: acc, goal: min}, {metric: size}]\n"
                      "space: {n: {int: [0, 9]}}\nbudget: {trials: 1}\n");
     finish_with_two_results(&rig, key(1, 0, 1));
     finish_with_two_results(&rig, key(1, run_number(0, 2), 1));

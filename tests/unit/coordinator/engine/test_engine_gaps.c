@@ -173,32 +173,8 @@ assert_warned(struct story *story, const struct rec_ended *ended, double value)
     assert_finished(story, ended, value);
 }
 
-static void use_rules(struct story *story, uint32_t rules)
+static void test_silent_attempt(void **)
 {
-    for (size_t i = 0; i < story->rig.records.len; i++) {
-        if (story->rig.records.ptr[i]->kind == REC_SWEEP_CREATED) {
-            story->rig.records.ptr[i]->as.sweep_created.rules = rules;
-        }
-    }
-    rig_restart(&story->rig);
-}
-
-/* As resume_after_loss, under rules that rerun a trial on suspicion. */
-static void resume_with_rules_9(struct story *story)
-{
-    *story = (struct story){ .attempt = 0 };
-    rig_init(&story->rig);
-    rig_submit(&story->rig, BEST);
-    use_rules(story, 9);
-    start(story, false);
-    steps(story, 0, 2, 1);
-    lose(story);
-    start(story, true);
-}
-
-static void test_silent_attempt(void **state)
-{
-    UNUSED(state);
     struct story story;
     resume_after_loss(&story, LAST);
     assert_rerun(&story, exits(&story), "'loss' after step 2 were lost with attempt 1");
@@ -215,9 +191,8 @@ static void test_silent_attempt(void **state)
     assert_finished(&story, exits(&story), 81);
 }
 
-static void test_it_fails_without_retries(void **state)
+static void test_it_fails_without_retries(void **)
 {
-    UNUSED(state);
     struct story story;
     resume_after_loss(&story, FILE_WITH(READ("last"), ", retry: {lost: 1}"));
     assert_int_equal(exits(&story)->state, TRIAL_FAILED);
@@ -226,9 +201,8 @@ static void test_it_fails_without_retries(void **state)
     rig_fini(&story.rig);
 }
 
-static void test_gap_in_the_middle(void **state)
+static void test_gap_in_the_middle(void **)
 {
-    UNUSED(state);
     struct story story;
     resume_after_loss(&story, BEST);
     steps(&story, 4, 19, 1);
@@ -248,9 +222,8 @@ static void test_gap_in_the_middle(void **state)
     assert_finished(&story, exits(&story), 81);
 }
 
-static void test_steps_far_apart(void **state)
+static void test_steps_far_apart(void **)
 {
-    UNUSED(state);
     struct story story;
     for (int64_t from = 30; from <= 40; from += 10) {
         begin(&story, BEST);
@@ -272,24 +245,17 @@ static void test_steps_far_apart(void **state)
     assert_finished(&story, exits(&story), 81);
 }
 
-static void test_rest_of_a_step(void **state)
+static void test_rest_of_a_step(void **)
 {
-    UNUSED(state);
     struct story story;
     resume_after_loss(&story, BEST);
     steps(&story, 3, 3, 1);
     steps(&story, 3, 19, 1);
     assert_warned(&story, exits(&story), 81);
-
-    resume_with_rules_9(&story);
-    steps(&story, 3, 3, 1);
-    steps(&story, 3, 19, 1);
-    assert_rerun(&story, exits(&story), "after step 2");
 }
 
-static void test_late_reports_close_the_gap(void **state)
+static void test_late_reports_close_the_gap(void **)
 {
-    UNUSED(state);
     struct story story;
     resume_after_loss(&story, BEST);
     deliver(&story, 1, 3, 19);
@@ -297,9 +263,8 @@ static void test_late_reports_close_the_gap(void **state)
 }
 
 /* Attempt 1 runs on, cut off, and saves a later checkpoint than attempt 2. */
-static void test_overtaken(void **state)
+static void test_overtaken(void **)
 {
-    UNUSED(state);
     struct story story;
     for (int delivered = 0; delivered < 2; delivered++) {
         resume_after_loss(&story, LAST);
@@ -321,9 +286,8 @@ static void test_overtaken(void **state)
     assert_rerun(&story, exits(&story), "after step 5 and before step 12");
 }
 
-static void test_constraints(void **state)
+static void test_constraints(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, LIMITED("max"));
     point(&story, 1, "size", 0);
@@ -343,18 +307,13 @@ static void test_constraints(void **state)
     assert_finished(&story, exits(&story), 81);
 }
 
-static void test_counted_steps(void **state)
+static void test_counted_steps(void **)
 {
-    UNUSED(state);
     struct story story;
     const struct rec_ended counted = { .end = END_EXITED, .steps_counted = true };
     resume_after_loss(&story, BEST);
     steps(&story, 0, 5, 1);
     assert_warned(&story, end(&story, counted), 95);
-
-    resume_with_rules_9(&story);
-    steps(&story, 0, 5, 1);
-    assert_rerun(&story, end(&story, counted), "after step 2");
 
     begin(&story, BEST); /* the best value is in attempt 1 */
     steps(&story, 0, 9, 1);
@@ -364,9 +323,8 @@ static void test_counted_steps(void **state)
     assert_finished(&story, end(&story, counted), 91);
 }
 
-static void test_planned_ends_are_free(void **state)
+static void test_planned_ends_are_free(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, FILE_WITH(READ("best"), ", retry: {preempted: 1, lost: 1}"));
     for (int64_t step = 0; step < 12; step += 3) {
@@ -384,9 +342,8 @@ static void test_planned_ends_are_free(void **state)
     assert_finished(&story, exits(&story), 81);
 }
 
-static void test_no_progress_is_bounded(void **state)
+static void test_no_progress_is_bounded(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, FILE_WITH(READ("last"), ", retry: {preempted: 2}"));
     for (int i = 0; i < 3; i++) {
@@ -406,9 +363,8 @@ static bool told_to_empty(const struct story *story)
     return rig_message(&story->rig, TO_AGENT_ASSIGN, assigns - 1)->as.assign.fresh;
 }
 
-static void test_no_resume_before_a_start(void **state)
+static void test_no_resume_before_a_start(void **)
 {
-    UNUSED(state);
     struct story story = { .attempt = 1 };
     rig_init(&story.rig);
     rig_submit(&story.rig, LAST);
@@ -435,9 +391,8 @@ static void resume_after_restart(struct story *story, const char *file, bool res
     start(story, true);
 }
 
-static void test_restored_backup(void **state)
+static void test_restored_backup(void **)
 {
-    UNUSED(state);
     struct story story;
     resume_after_restart(&story, BEST, true);
     steps(&story, 7, 19, 1);
@@ -484,9 +439,8 @@ static void assert_stopped_again(struct story *story)
     rig_fini(&story->rig);
 }
 
-static void test_rerun_is_judged_again(void **state)
+static void test_rerun_is_judged_again(void **)
 {
-    UNUSED(state);
     struct story story;
     begin_with_asha(&story);
     steps(&story, 0, 1, 1);
@@ -503,9 +457,8 @@ static void test_rerun_is_judged_again(void **state)
 }
 
 /* The lost attempt saved a checkpoint after the second had started without one. */
-static void test_first_steps_are_missing(void **state)
+static void test_first_steps_are_missing(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, BEST);
     lose(&story);
@@ -522,9 +475,8 @@ static void test_first_steps_are_missing(void **state)
     "budget: {trials: 1}\nobjective: {metric: loss, goal: max, read: best}\n"
 #define AUTO EARLY_BEST "run: {checkpoint: auto}\n"
 
-static void test_steps_decide(void **state)
+static void test_steps_decide(void **)
 {
-    UNUSED(state);
     struct story story;
     for (int i = 0; i < 8; i++) {
         bool continues = i & 1;
@@ -547,9 +499,8 @@ static void test_steps_decide(void **state)
     }
 }
 
-static void test_ignored_checkpoint(void **state)
+static void test_ignored_checkpoint(void **)
 {
-    UNUSED(state);
     struct story story;
     resume_after_loss(&story, BEST);
     steps(&story, 0, 19, 1);
@@ -566,9 +517,8 @@ static void test_ignored_checkpoint(void **state)
     rig_fini(&story.rig);
 }
 
-static void test_first_save_after_starting_over(void **state)
+static void test_first_save_after_starting_over(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, BEST);
     for (int i = 0; i < 2; i++) { /* there is nothing to resume from yet */
@@ -589,9 +539,8 @@ static void test_first_save_after_starting_over(void **state)
     rig_fini(&story.rig);
 }
 
-static void test_clean_retry(void **state)
+static void test_clean_retry(void **)
 {
-    UNUSED(state);
     struct story story;
     for (int clean = 0; clean < 2; clean++) {
         begin(&story, BEST);
@@ -608,9 +557,8 @@ static void test_clean_retry(void **state)
     }
 }
 
-static void test_files_in_the_home(void **state)
+static void test_files_in_the_home(void **)
 {
-    UNUSED(state);
     for (int is_in_home = 0; is_in_home < 2; is_in_home++) {
         struct story story = { .attempt = 1 };
         rig_init(&story.rig);
@@ -627,6 +575,42 @@ static void test_files_in_the_home(void **state)
                          is_in_home);
         rig_fini(&story.rig);
     }
+}
+
+/* Entry 2 of attempt 1. Returns the receipt of its record; 0: nothing is recorded. */
+static uint64_t report_model(struct story *story, const char *hash)
+{
+    const struct rec_note note = { .kind = NOTE_FILE, .name = "model", .value = hash };
+    size_t before = story->rig.records.len;
+    story->seq[1] = 1;
+    report_entry(story, 1, (struct report){ .notes = { &note, 1 } });
+    return story->rig.records.len > before ? last_of(story, REC_NOTES)->receipt : 0;
+}
+
+static void test_a_complete_attempt_has_no_late_files(void **)
+{
+    struct story story;
+    begin(&story, LAST);
+    assert_int_not_equal(report_model(&story, "aa"), 0);
+    preempted(&story, true);
+    assert_int_equal(report_model(&story, "aa"), 0);
+    rig_fini(&story.rig);
+}
+
+static void test_a_receipt_tells_repeated_from_recovered_files(void **)
+{
+    struct story story;
+    begin(&story, LAST);
+    uint64_t first = report_model(&story, "aa");
+    lose(&story);
+    start(&story, true);
+    rig_restart(&story.rig);
+    connect_agent(&story, 1);
+    assert_int_equal(report_model(&story, "aa"), first);
+    uint64_t recovered = report_model(&story, "bb");
+    assert_int_not_equal(recovered, 0);
+    assert_int_not_equal(recovered, first);
+    rig_fini(&story.rig);
 }
 
 int main(void)
@@ -652,6 +636,8 @@ int main(void)
         TEST(test_no_resume_before_a_start),
         TEST(test_restored_backup),
         TEST(test_rerun_is_judged_again),
+        TEST(test_a_complete_attempt_has_no_late_files),
+        TEST(test_a_receipt_tells_repeated_from_recovered_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

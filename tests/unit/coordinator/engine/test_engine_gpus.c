@@ -2,8 +2,10 @@
 /* test_engine_gpus.c – busy, broken and shared GPUs. */
 #include "tests/lib/engine_rig.h"
 
+#include <math.h>
 #include <string.h>
 
+#include "base/rng.h"
 #include "coordinator/engine/engine_state.h"
 #include "tests/lib/test.h"
 #include "tests/unit/coordinator/engine/explain_rig.h"
@@ -18,15 +20,16 @@ static const struct rec_ended no_memory = { .gpu_out_of_memory = true };
 static const struct rec_ended no_memory_on_busy = { .gpu_out_of_memory = true,
                                                     .gpu_was_busy = true };
 
-static void connect_agent(struct rig *rig, uint64_t gpus, uint64_t busy)
+static void connect_agent(struct rig *rig, uint32_t slots, uint64_t gpus, uint64_t busy)
 {
     struct msg_hello hello = { .agent_id = "a",
                                .host = "lab",
                                .boot = 1,
-                               .slots = 4,
-                               .cpus = 4,
+                               .slots = slots,
+                               .cpus = slots,
                                .gpu_mask = gpus,
-                               .gpu_load = { busy, { 100, 900, 500, 100 } } };
+                               .gpu_load = { .busy = busy,
+                                             .free_mib = { 100, 900, 500, 100 } } };
     rig_step(rig, (struct event){ .kind = EV_HELLO, .peer = 1, .as.hello = hello });
 }
 
@@ -34,7 +37,7 @@ static void begin(struct rig *rig, const char *text, uint64_t gpus, uint64_t bus
 {
     rig_init(rig);
     rig->points = POINTS;
-    connect_agent(rig, gpus, busy);
+    connect_agent(rig, 4, gpus, busy);
     rig_submit(rig, text);
     assert_int_equal(rig->reply_code, ERR_OK);
 }
@@ -87,7 +90,7 @@ static void run(struct rig *rig, uint64_t broken)
 {
     while (sweep(rig)->live > 0) {
         if (on(rig, broken) != NULL) {
-            fail_with(rig, on(rig, broken), (struct rec_ended){ 0 });
+            fail_with(rig, on(rig, broken), (struct rec_ended){});
         } else {
             succeed(rig, on(rig, ~broken));
         }
@@ -104,9 +107,8 @@ static void pass_minutes(struct rig *rig, unsigned minutes, uint64_t busy)
     }
 }
 
-static void test_the_blame_table(void **state)
+static void test_the_blame_table(void **)
 {
-    UNUSED(state);
     static const struct {
         unsigned evidence;
         enum blame blame;
@@ -116,7 +118,9 @@ static void test_the_blame_table(void **state)
         { SEEN_GPU_OUT_OF_MEMORY, BLAME_POINT },
         { SEEN_GPU_OUT_OF_MEMORY | SEEN_SHARED_GPU, BLAME_NEIGHBOR },
         { SEEN_GPU_OUT_OF_MEMORY | SEEN_BUSY_GPU | SEEN_PLACE_WORKS, BLAME_NEIGHBOR },
-        { SEEN_SHARED_GPU | SEEN_BUSY_GPU, BLAME_UNKNOWN },
+        { SEEN_SHARED_GPU, BLAME_NEIGHBOR },
+        { SEEN_GPU_OUT_OF_MEMORY | SEEN_SMALL_GPU, BLAME_NEIGHBOR },
+        { SEEN_BUSY_GPU, BLAME_UNKNOWN },
         { SEEN_FAULTY_GPU | SEEN_FAILED_ELSEWHERE, BLAME_GPU },
         { SEEN_FAULTY_GPU | SEEN_FAULTY_NODE, BLAME_NODE },
         { SEEN_FULL_DISK | SEEN_PLACE_WORKS, BLAME_NODE },
@@ -131,9 +135,8 @@ static void test_the_blame_table(void **state)
     }
 }
 
-static void test_broken_gpus_lose_no_point(void **state)
+static void test_broken_gpus_lose_no_point(void **)
 {
-    UNUSED(state);
     for (uint64_t broken = 1; broken < 0xf; broken++) {
         struct rig rig;
         begin(&rig, SWEEP("1"), 0xf, 0);
@@ -144,9 +147,8 @@ static void test_broken_gpus_lose_no_point(void **state)
     }
 }
 
-static void test_a_bug_pauses_without_extra_attempts(void **state)
+static void test_a_bug_pauses_without_extra_attempts(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("1"), 0xf, 0);
     run(&rig, 0xf);
@@ -155,19 +157,18 @@ static void test_a_bug_pauses_without_extra_attempts(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_faulty_gpu_gets_a_probe(void **state)
+static void test_a_faulty_gpu_gets_a_probe(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("1"), 0x3, 0);
     while (on(&rig, 0x1) != NULL) {
-        fail_with(&rig, on(&rig, 0x1), (struct rec_ended){ 0 });
+        fail_with(&rig, on(&rig, 0x1), (struct rec_ended){});
     }
     while (on(&rig, 0x1) == NULL) {
         succeed(&rig, on(&rig, 0x2));
     }
     assert_null(rig.warning); /* the cause may have passed */
-    fail_with(&rig, on(&rig, 0x1), (struct rec_ended){ 0 });
+    fail_with(&rig, on(&rig, 0x1), (struct rec_ended){});
     assert_non_null(strstr(rig.warning, "GPU 0 of lab seems to be faulty"));
     pass_minutes(&rig, 9, 0);
     assert_null(on(&rig, 0x1));
@@ -177,9 +178,8 @@ static void test_a_faulty_gpu_gets_a_probe(void **state)
     rig_fini(&rig);
 }
 
-static void test_large_batches_fail_first(void **state)
+static void test_large_batches_fail_first(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("1"), 0xf, 0);
     for (uint32_t i = 0; i < 3; i++) {
@@ -208,16 +208,14 @@ static enum sweep_state state_if_one_fits_in(uint32_t period)
     return state;
 }
 
-static void test_results_offset_large_batches(void **state)
+static void test_results_offset_large_batches(void **)
 {
-    UNUSED(state);
     assert_int_equal(state_if_one_fits_in(3), SWEEP_FINISHED);
     assert_int_equal(state_if_one_fits_in(10), SWEEP_PAUSED);
 }
 
-static void test_busy_gpus_are_not_used(void **state)
+static void test_busy_gpus_are_not_used(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("1"), 0xf, 0x5);
     assert_null(on(&rig, 0x5));
@@ -227,9 +225,8 @@ static void test_busy_gpus_are_not_used(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_trial_waits_for_a_free_gpu(void **state)
+static void test_a_trial_waits_for_a_free_gpu(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("1"), 0xf, 0xf);
     assert_non_null(strstr(rig.warning, "the emptiest, GPU 1 of lab"));
@@ -239,31 +236,30 @@ static void test_a_trial_waits_for_a_free_gpu(void **state)
     run(&rig, 0);
     assert_int_equal(sweep(&rig)->counts[TRIAL_FINISHED], POINTS - 1);
     rig_restart(&rig);
-    connect_agent(&rig, 0xf, 0xf);
+    connect_agent(&rig, 4, 0xf, 0xf);
     assert_null(on(&rig, 0xf));
     pass_minutes(&rig, 1, 0x7);
     assert_ptr_equal(on(&rig, 0x8), trial(&rig, 0));
     rig_fini(&rig);
 }
 
-static void test_more_room_ends_a_wait(void **state)
+static void test_more_room_ends_a_wait(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("1"), 0x1, 0x1);
     fail_with(&rig, trial(&rig, 0), no_memory_on_busy);
     run(&rig, 0);
     rig_step(&rig, (struct event){ .kind = EV_HEARTBEAT,
                                    .peer = 1,
-                                   .as.heartbeat.gpu_load = { 0x1, { 20000 } } });
+                                   .as.heartbeat.gpu_load = {
+                                       .busy = 0x1, .free_mib = { 20000 } } });
     fail_with(&rig, trial(&rig, 0), no_memory_on_busy);
     assert_null(on(&rig, 0x1));
     rig_fini(&rig);
 }
 
-static void test_full_gpus_do_not_use_up_a_search(void **state)
+static void test_full_gpus_do_not_use_up_a_search(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("1") "search: {sampler: learning}\n", 0x1, 0x1);
     while (on(&rig, 0x1) != NULL) {
@@ -276,9 +272,8 @@ static void test_full_gpus_do_not_use_up_a_search(void **state)
     rig_fini(&rig);
 }
 
-static void test_the_only_free_gpu_is_broken(void **state)
+static void test_the_only_free_gpu_is_broken(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("1"), 0xf, 0xe);
     run(&rig, 0x1);
@@ -287,9 +282,8 @@ static void test_the_only_free_gpu_is_broken(void **state)
     rig_fini(&rig);
 }
 
-static void test_the_wait_has_a_limit(void **state)
+static void test_the_wait_has_a_limit(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("1"), 0x1, 0x1);
     fail_with(&rig, trial(&rig, 0), no_memory_on_busy);
@@ -303,9 +297,8 @@ static void test_the_wait_has_a_limit(void **state)
     rig_fini(&rig);
 }
 
-static void test_fractions_use_idle_gpus_first(void **state)
+static void test_fractions_use_idle_gpus_first(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("0.25"), 0xf, 0);
     for (uint32_t i = 0; i < 4; i++) {
@@ -314,9 +307,8 @@ static void test_fractions_use_idle_gpus_first(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_crowded_trial_runs_alone(void **state)
+static void test_a_crowded_trial_runs_alone(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("0.5"), 0x1, 0);
     fail_with(&rig, trial(&rig, 0), no_memory);
@@ -331,9 +323,75 @@ static void test_a_crowded_trial_runs_alone(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_substituted_gpu_gets_the_blame(void **state)
+static void test_any_failure_on_a_shared_gpu_is_hidden(void **)
 {
-    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("0.5") "search: {sampler: learning}\n", 0x1, 0);
+    fail_with(&rig, trial(&rig, 0), (struct rec_ended){ .log_actions = LOG_NO_RETRY });
+    rig_ended(&rig, 1, key_of(trial(&rig, 1)), 1, END_EXITED); /* without a result */
+    assert_int_equal(sweep(&rig)->live, 1);
+    assert_int_equal(sweep(&rig)->failed_since, 0);
+    assert_int_equal(sweep(&rig)->known->history.len, 0);
+    EXPECT(&rig, "s", 1, { EXPLAIN_BACK_OFF, "waiting to run alone", NULL });
+    fail_with(&rig, trial(&rig, 0), (struct rec_ended){});
+    assert_int_equal(trial(&rig, 0)->state, TRIAL_FAILED);
+    succeed(&rig, trial(&rig, 1));
+    assert_int_equal(sweep(&rig)->live, 2);
+    rig_fini(&rig);
+}
+
+static void test_a_diverged_trial_does_not_run_again(void **)
+{
+    struct rig rig;
+    begin(&rig, SWEEP("0.5"), 0x1, 0);
+    rig_whole(&rig, 1, key_of(trial(&rig, 0)), "acc", (double)NAN);
+    assert_int_equal(trial(&rig, 0)->state, TRIAL_FAILED);
+    rig_fini(&rig);
+}
+
+static void set_load(struct rig *rig, struct gpu_load load)
+{
+    rig_step(rig, (struct event){
+                      .kind = EV_HEARTBEAT, .peer = 1, .as.heartbeat.gpu_load = load });
+}
+
+static void test_a_large_trial_tries_the_largest_gpu(void **)
+{
+    const struct gpu_load sizes = { .free_mib = { 8000, 16000, 24000, 23600 } };
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0xf, 0);
+    set_load(&rig, sizes);
+    fail_with(&rig, trial(&rig, 0), no_memory);
+    EXPECT(&rig, "s", 0, { EXPLAIN_BACK_OFF, "for the largest GPU", NULL });
+    succeed(&rig, trial(&rig, 1));
+    assert_null(trial(&rig, 0)->live);
+    fail_with(&rig, trial(&rig, 3), no_memory);
+    assert_true(trial(&rig, 3)->at_fault);
+    assert_ptr_equal(on(&rig, 0x8), trial(&rig, 0));
+    fail_with(&rig, trial(&rig, 0), no_memory);
+    assert_true(trial(&rig, 0)->at_fault);
+    const struct trial *waiting = on(&rig, 0x1);
+    fail_with(&rig, waiting, no_memory);
+    uint32_t number = waiting->number;
+    rig_restart(&rig);
+    assert_int_equal(trial(&rig, number)->past->awaits, GPU_LARGEST);
+    rig_fini(&rig);
+}
+
+static void test_an_exclusive_gpu_is_not_shared(void **)
+{
+    struct rig rig;
+    begin(&rig, SWEEP("0.25"), 0x1, 0);
+    set_load(&rig, (struct gpu_load){ .exclusive = 0x1 });
+    for (uint32_t i = 0; i < 6; i++) {
+        succeed(&rig, trial(&rig, i));
+    }
+    assert_int_equal(sweep(&rig)->live, 1);
+    rig_fini(&rig);
+}
+
+static void test_a_substituted_gpu_gets_the_blame(void **)
+{
     struct rig rig;
     begin(&rig, SWEEP("1"), 0xf, 0);
     fail_with(&rig, trial(&rig, 0), (struct rec_ended){ .gpu_mask = 0x4 });
@@ -341,14 +399,84 @@ static void test_a_substituted_gpu_gets_the_blame(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_broken_gpu_uses_no_budget(void **state)
+static void test_a_broken_gpu_uses_no_budget(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD("1") "budget: {trials: 8, count: all}\n", 0xf, 0);
     run(&rig, 0x2);
     assert_int_equal(sweep(&rig)->counts[TRIAL_FINISHED], 8);
     rig_fini(&rig);
+}
+
+#define SEARCHED 12u
+#define BROKEN   0x4u
+
+/* Odd trials are large, and two of them do not fit on a GPU. */
+static bool is_crowded_out(const struct rig *rig, const struct trial *large)
+{
+    for (uint32_t i = 1; large->number % 2 == 1 && i < sweep(rig)->trials.len; i += 2) {
+        const struct attempt *other = trial(rig, i)->live;
+        if (other != nullptr && other != large->live
+            && other->gpu_mask == large->live->gpu_mask) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Each attempt takes a random time, and those that fail take less. */
+static void run_in_random_order(struct rig *rig, uint64_t seed)
+{
+    struct rng rng = rng_stream(seed, 0, str_from("ends"), RNG_TEST);
+    struct {
+        uint32_t attempt;
+        bool is_crowded_out;
+        double ends_at;
+    } plans[8 * SEARCHED] = {};
+    for (double now = 0; sweep(rig)->live > 0;) {
+        const struct trial *next = nullptr;
+        assert_true(sweep(rig)->trials.len <= ARRAY_LEN(plans));
+        for (uint32_t i = 0; i < sweep(rig)->trials.len; i++) {
+            const struct attempt *live = trial(rig, i)->live;
+            if (live != nullptr && plans[i].attempt != live->number) {
+                plans[i].attempt = live->number;
+                plans[i].is_crowded_out = is_crowded_out(rig, live->trial);
+                bool fails = plans[i].is_crowded_out || live->gpu_mask == BROKEN;
+                plans[i].ends_at = now + 1 + 2 * rng_uniform(&rng) + (fails ? 0 : 1);
+            }
+            if (live != nullptr
+                && (next == nullptr
+                    || plans[i].ends_at < plans[next->number].ends_at)) {
+                next = live->trial;
+            }
+        }
+        ASSERT(next != nullptr && next->live != nullptr);
+        now = plans[next->number].ends_at;
+        if (next->live->gpu_mask == BROKEN) {
+            fail_with(rig, next, (struct rec_ended){});
+        } else if (plans[next->number].is_crowded_out) {
+            fail_with(rig, next, no_memory);
+        } else {
+            succeed(rig, next);
+        }
+    }
+}
+
+static void test_a_broken_gpu_changes_no_search(void **)
+{
+    static const char *const files[] = { HEAD("1") "budget: {trials: 12}\n",
+                                         HEAD("0.5") "budget: {trials: 12}\n" };
+    for (uint64_t seed = 0; seed < 400; seed++) {
+        struct rig rig;
+        rig_init(&rig);
+        connect_agent(&rig, 8, 0xf, seed / 2 % 2);
+        rig_submit(&rig, files[seed % 2]);
+        run_in_random_order(&rig, seed);
+        for (uint32_t i = 0; i < SEARCHED; i++) {
+            assert_int_equal(trial(&rig, i)->state, TRIAL_FINISHED);
+        }
+        rig_fini(&rig);
+    }
 }
 
 int main(void)
@@ -368,8 +496,13 @@ int main(void)
         cmocka_unit_test(test_the_wait_has_a_limit),
         cmocka_unit_test(test_fractions_use_idle_gpus_first),
         cmocka_unit_test(test_a_crowded_trial_runs_alone),
+        cmocka_unit_test(test_any_failure_on_a_shared_gpu_is_hidden),
+        cmocka_unit_test(test_a_diverged_trial_does_not_run_again),
+        cmocka_unit_test(test_a_large_trial_tries_the_largest_gpu),
+        cmocka_unit_test(test_an_exclusive_gpu_is_not_shared),
         cmocka_unit_test(test_a_substituted_gpu_gets_the_blame),
         cmocka_unit_test(test_a_broken_gpu_uses_no_budget),
+        cmocka_unit_test(test_a_broken_gpu_changes_no_search),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -94,9 +94,8 @@ static void expect_done(struct rig *rig, uint32_t finished)
     assert_int_equal(summary.trials_total, finished);
 }
 
-static void on_difference(void *ctx, const struct replay_difference *found)
+static void on_difference(void *, const struct replay_difference *found)
 {
-    UNUSED(ctx);
     fail_msg("trial %u: stored %s, derived %s", found->key.trial, found->stored,
              found->derived);
 }
@@ -120,7 +119,7 @@ static void finish(struct rig *rig)
     rig_fini(rig);
 }
 
-static void test_only_new_values_run(void **state)
+static void test_only_new_values_run(void **)
 {
     static const struct {
         const char *was, *is;
@@ -142,7 +141,6 @@ static void test_only_new_values_run(void **state)
         { GRID N("{int: [1, 2]}") "enqueue: [{n: 2}]\n",
           GRID N("{int: [0, 3]}") "enqueue: [{n: 2}, {n: 3}]\n", 2, 4 },
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         struct rig rig;
         begin(&rig, table[i].was);
@@ -153,9 +151,8 @@ static void test_only_new_values_run(void **state)
     }
 }
 
-static void test_a_new_point_gets_its_repeats(void **state)
+static void test_a_new_point_gets_its_repeats(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, GRID "repeats: 3\n" N("{choice: [2, 4]}"));
     assert_true(end_one(&rig, false));
@@ -165,9 +162,8 @@ static void test_a_new_point_gets_its_repeats(void **state)
     finish(&rig);
 }
 
-static void test_a_point_between_the_new_values_is_cancelled_and_replaced(void **state)
+static void test_a_point_between_the_new_values_is_cancelled_and_replaced(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, GRID N("{float: [0, 1], grid: 3}"));
     rig_steer(&rig, STEER_PAUSE, "last");
@@ -185,10 +181,9 @@ static void test_a_point_between_the_new_values_is_cancelled_and_replaced(void *
     finish(&rig);
 }
 
-static void test_edits_that_would_repeat_points_are_refused(void **state)
+static void test_edits_that_would_repeat_points_are_refused(void **)
 {
 #define ALLOW HEAD "search: {sampler: grid, duplicates: allow}\n"
-    UNUSED(state);
     struct rig rig;
     begin(&rig, GRID N("{int: [1, 3]}"));
     try_edit(&rig, ALLOW N("{int: [1, 4]}"));
@@ -303,9 +298,8 @@ static void play(uint64_t seed)
     finish(&rig);
 }
 
-static void test_each_point_of_the_final_grid_runs_once(void **state)
+static void test_each_point_of_the_final_grid_runs_once(void **)
 {
-    UNUSED(state);
     for (uint64_t seed = 1; seed <= 300; seed++) {
         play(seed);
     }

@@ -6,7 +6,8 @@
 #include "tests/lib/test.h"
 
 #define SWEEP(name, budget)                                                            \
-    "sweep: 1\nname: " name "\ncommand: 'true {n}'\nobjective: {metric: acc}\n"        \
+    "sweep: 1\nname: " name                                                            \
+    "\ncommand: 'true {n}'\nobjective: {metric: acc, goal: min}\n"                     \
     "space:\n  n: {int: [0, 100000]}\nbudget: " budget "\n"
 
 enum {
@@ -57,9 +58,8 @@ bring_agent(struct rig *rig, uint64_t peer, const struct sweep_summary *sweep)
                                                 .holder = sweep->run_id.hex } });
 }
 
-static void test_each_holder_has_its_own_agents(void **state)
+static void test_each_holder_has_its_own_agents(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     struct sweep_summary a = reserve(&rig, SWEEP("a", "{trials: 9}"), "a");
@@ -80,9 +80,8 @@ static void test_each_holder_has_its_own_agents(void **state)
     rig_fini(&rig);
 }
 
-static void test_only_an_adopter_gives_way(void **state)
+static void test_only_an_adopter_gives_way(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     struct sweep_summary a = reserve(&rig, SWEEP("a", "{trials: 9}"), "a");
@@ -103,9 +102,8 @@ static void test_only_an_adopter_gives_way(void **state)
     rig_fini(&rig);
 }
 
-static void test_time_counts_only_while_it_is_held(void **state)
+static void test_time_counts_only_while_it_is_held(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     struct sweep_summary a = reserve(&rig, SWEEP("a", "{time: 10s}"), "a");
@@ -132,9 +130,8 @@ static void confirm_and_reserve(struct rig *rig)
                                            .confirm = { .best = 1, .runs = 2 } } });
 }
 
-static void test_confirm_reserves_against_a_joining_agent(void **state)
+static void test_confirm_reserves_against_a_joining_agent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP("a", "{trials: 1}"));
@@ -160,9 +157,8 @@ static void test_confirm_reserves_against_a_joining_agent(void **state)
 
 /* The agent of the killed command never returns, so no later event concerns the sweep.
  */
-static void test_a_sweep_finishes_when_its_last_trial_is_lost(void **state)
+static void test_a_sweep_finishes_when_its_last_trial_is_lost(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig.points = 1;

@@ -44,9 +44,8 @@ static void start_in_job(struct rig *rig)
     rig_started(rig, 1, ATTEMPT, 1);
 }
 
-static void test_a_job_that_does_not_connect(void **state)
+static void test_a_job_that_does_not_connect(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 1;
     submit_job(&rig);
@@ -63,9 +62,8 @@ static void test_a_job_that_does_not_connect(void **state)
     rig_fini(&rig);
 }
 
-static void test_interruptions_are_reported(void **state)
+static void test_interruptions_are_reported(void **)
 {
-    UNUSED(state);
     const struct {
         enum attempt_end end;
         const char *cause, *event;
@@ -95,9 +93,8 @@ static void test_interruptions_are_reported(void **state)
     }
 }
 
-static void test_a_lost_job_is_reported(void **state)
+static void test_a_lost_job_is_reported(void **)
 {
-    UNUSED(state);
     struct rig rig;
     start_in_job(&rig);
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = 1 });

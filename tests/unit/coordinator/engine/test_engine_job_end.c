@@ -116,9 +116,8 @@ static const char *last_cause(const struct site *site)
     return cause;
 }
 
-static void test_jobs_until_the_trial_fails(void **state)
+static void test_jobs_until_the_trial_fails(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *run;
         uint32_t slots, jobs;
@@ -155,9 +154,8 @@ static void test_jobs_until_the_trial_fails(void **state)
     }
 }
 
-static void test_an_agent_that_is_killed_with_its_job(void **state)
+static void test_an_agent_that_is_killed_with_its_job(void **)
 {
-    UNUSED(state);
     struct site site;
     begin(&site, SWEEP);
     while (site.job == 0 || first_trial(&site)->state != TRIAL_FAILED) {
@@ -174,9 +172,8 @@ static void test_an_agent_that_is_killed_with_its_job(void **state)
     rig_fini(&site.rig);
 }
 
-static void test_other_ends_fail_no_trial(void **state)
+static void test_other_ends_fail_no_trial(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *cause, *reason, *warning;
     } cases[] = {
@@ -198,10 +195,32 @@ static void test_other_ends_fail_no_trial(void **state)
     }
 }
 
+static void test_a_hold_is_explained(void **)
+{
+    for (int is_polled_first = 0; is_polled_first < 2; is_polled_first++) {
+        struct site site;
+        begin(&site, SWEEP "run: {retry: {preempted: 1}}\n");
+        start_job(&site, 1);
+        if (is_polled_first) {
+            end_job(&site, "held: no disk");
+        }
+        stop_agent(&site, nullptr);
+        end_job(&site, "held: no disk");
+        start_job(&site, 1);
+        EXPECT(&site.rig, "s", 0, { EXPLAIN_RUNNING, "attempt 2", nullptr },
+               { EXPLAIN_JOBS, "its job was held: no disk", nullptr });
+        stop_agent(&site, nullptr);
+        assert_int_equal(first_trial(&site)->state, TRIAL_FAILED);
+        assert_non_null(strstr(last_cause(&site), "its job was held: no disk"));
+        rig_fini(&site.rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = { TEST(test_jobs_until_the_trial_fails),
                                         TEST(test_an_agent_that_is_killed_with_its_job),
+                                        TEST(test_a_hold_is_explained),
                                         TEST(test_other_ends_fail_no_trial) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

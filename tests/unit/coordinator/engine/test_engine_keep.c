@@ -38,9 +38,8 @@ finish(struct rig *rig, uint32_t trial, double value, const char *expected_dropp
     assert_dropped(rig, from, expected_dropped);
 }
 
-static void the_best_trials_keep_theirs(void **state)
+static void the_best_trials_keep_theirs(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 1);
@@ -79,9 +78,8 @@ static void assert_only_best(const struct rig *rig, uint32_t trial, size_t len)
     }
 }
 
-static void the_best_trial_keeps_its_checkpoint(void **state)
+static void the_best_trial_keeps_its_checkpoint(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 1);
@@ -96,9 +94,8 @@ static void the_best_trial_keeps_its_checkpoint(void **state)
     rig_fini(&rig);
 }
 
-static void a_trial_keeps_its_last(void **state)
+static void a_trial_keeps_its_last(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 1);
@@ -109,9 +106,8 @@ static void a_trial_keeps_its_last(void **state)
     rig_fini(&rig);
 }
 
-static void one_that_is_tried_again_keeps_all(void **state)
+static void one_that_is_tried_again_keeps_all(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 1);

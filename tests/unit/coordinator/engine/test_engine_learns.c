@@ -33,9 +33,8 @@ static const struct rec_trial_created *created(const struct rig *rig, uint32_t t
     UNREACHABLE();
 }
 
-static void count_difference(void *ctx, const struct replay_difference *found)
+static void count_difference(void *ctx, const struct replay_difference *)
 {
-    UNUSED(found);
     ++*(size_t *)ctx;
 }
 
@@ -62,9 +61,8 @@ static size_t differences(const struct rig *rig)
     return found;
 }
 
-static void open_trials_and_ends_are_known(void **state)
+static void open_trials_and_ends_are_known(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP "search: {sampler: learning, offset: 3}\n");
@@ -82,9 +80,8 @@ static void open_trials_and_ends_are_known(void **state)
     rig_fini(&rig);
 }
 
-static void a_restart_goes_on_alike(void **state)
+static void a_restart_goes_on_alike(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP "search: {sampler: learning}\n");
@@ -118,13 +115,11 @@ static void two_fail(struct rig *rig)
     rig_step(rig, event);
 }
 
-static void only_a_trials_own_failure_teaches(void **state)
+static void only_a_trials_own_failure_teaches(void **)
 {
-    UNUSED(state);
     struct rig rig;
     two_fail(&rig);
     struct suggest_known known = engine_known(rig.engine, 1, 1);
-    assert_true(known.failures_teach);
     assert_int_equal(known.history->len, 2);
     assert_int_equal(known.history->state[0], TRIAL_FAILED);
     assert_int_equal(known.history->state[1], TRIAL_CANCELLED);
@@ -144,9 +139,8 @@ static void exclude(struct rig *rig, uint32_t trial, bool undo)
                                     .exclude = { .undo = undo } } });
 }
 
-static void an_excluded_trial_teaches_nothing(void **state)
+static void an_excluded_trial_teaches_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP "search: {sampler: learning}\n");
@@ -169,9 +163,8 @@ static void an_excluded_trial_teaches_nothing(void **state)
     rig_fini(&rig);
 }
 
-static void a_suggestion_from_before_an_exclusion_is_dropped(void **state)
+static void a_suggestion_from_before_an_exclusion_is_dropped(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP "search: {sampler: learning}\n");
@@ -195,33 +188,9 @@ static void a_suggestion_from_before_an_exclusion_is_dropped(void **state)
     rig_fini(&rig);
 }
 
-/* A sweep that began before that was so goes on as it began. */
-static void older_sweeps_keep_their_rules(void **state)
-{
-    UNUSED(state);
-    for (uint32_t rules = 0; rules < 2; rules++) {
-        struct rig rig;
-        two_fail(&rig);
-        for (size_t i = 0; i < rig.records.len; i++) {
-            if (rig.records.ptr[i]->kind == REC_SWEEP_CREATED) {
-                assert_int_equal(rig.records.ptr[i]->as.sweep_created.rules,
-                                 SWEEP_RULES);
-                rig.records.ptr[i]->as.sweep_created.rules = rules;
-            }
-        }
-        rig_restart(&rig);
-        struct suggest_known known = engine_known(rig.engine, 1, 1);
-        assert_false(known.failures_teach);
-        assert_int_equal(known.history->state[1], TRIAL_FAILED);
-        assert_int_equal(differences(&rig), 0);
-        rig_fini(&rig);
-    }
-}
-
 /* Ends that come while the sampler is at work are not known to it. */
-static void an_answer_knows_what_it_was_asked_with(void **state)
+static void an_answer_knows_what_it_was_asked_with(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP "search: {sampler: learning}\n");
@@ -247,9 +216,8 @@ static void an_answer_knows_what_it_was_asked_with(void **state)
     rig_fini(&rig);
 }
 
-static void a_changed_number_of_rows_is_found(void **state)
+static void a_changed_number_of_rows_is_found(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP "search: {sampler: learning}\n");
@@ -264,13 +232,12 @@ static void a_changed_number_of_rows_is_found(void **state)
     rig_fini(&rig);
 }
 
-static void a_finite_space_is_used_up(void **state)
+static void a_finite_space_is_used_up(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, "sweep: 1\nname: s\ncommand: 'true {n}'\n"
-                     "objective: {metric: acc}\nspace:\n  n: {int: [1, 4]}\n"
+                     "objective: {metric: acc, goal: min}\nspace:\n  n: {int: [1, 4]}\n"
                      "search: {sampler: learning}\nbudget: {trials: 100}\n"
                      "enqueue: [{n: 2}]\n");
     assert_int_equal(rig_summary(&rig, "s").trials_total, 4);
@@ -297,9 +264,8 @@ static char *reply_to(struct rig *rig, const char *search)
     return rig->reply;
 }
 
-static void options_are_read_and_printed(void **state)
+static void options_are_read_and_printed(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     (void)reply_to(&rig, "offset: 4, share: 0.5, eager: false, mood: wild");
@@ -317,9 +283,8 @@ static void options_are_read_and_printed(void **state)
     rig_fini(&rig);
 }
 
-static void wrong_options_are_refused(void **state)
+static void wrong_options_are_refused(void **)
 {
-    UNUSED(state);
     static const char *const cases[][2] = {
         { "offset: 10", "'search.offset' must be an integer from 0 to 9" },
         { "offset: 1.5", "'search.offset' must be an integer from 0 to 9" },
@@ -347,7 +312,7 @@ int main(void)
         TEST(open_trials_and_ends_are_known),
         TEST(a_restart_goes_on_alike),
         TEST(only_a_trials_own_failure_teaches),
-        TEST(older_sweeps_keep_their_rules),
+
         TEST(an_excluded_trial_teaches_nothing),
         TEST(a_suggestion_from_before_an_exclusion_is_dropped),
         TEST(an_answer_knows_what_it_was_asked_with),

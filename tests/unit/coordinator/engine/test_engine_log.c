@@ -57,9 +57,8 @@ static const char *last_cause(const struct rig *rig)
     return cause;
 }
 
-static void a_failure_is_final(void **state)
+static void a_failure_is_final(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 3);
@@ -76,9 +75,8 @@ static void a_failure_is_final(void **state)
     rig_fini(&rig);
 }
 
-static void an_excluded_agent_gets_nothing_more(void **state)
+static void an_excluded_agent_gets_nothing_more(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 1);
@@ -108,9 +106,8 @@ static void an_excluded_agent_gets_nothing_more(void **state)
     rig_fini(&rig);
 }
 
-static void a_sweep_without_agents_pauses(void **state)
+static void a_sweep_without_agents_pauses(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 2);
@@ -124,9 +121,8 @@ static void a_sweep_without_agents_pauses(void **state)
     rig_fini(&rig);
 }
 
-static void the_sweep_fails(void **state)
+static void the_sweep_fails(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 2);

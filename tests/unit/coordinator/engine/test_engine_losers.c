@@ -20,9 +20,8 @@ static void begin_with_a_result(struct rig *rig, const char *more)
     ended(rig, key(0, 1), END_EXITED);
 }
 
-static void only_losers_discard_their_files(void **state)
+static void only_losers_discard_their_files(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *more;
         double best;
@@ -47,9 +46,8 @@ static void only_losers_discard_their_files(void **state)
     }
 }
 
-static void only_a_contender_is_rerun_for_a_gap(void **state)
+static void only_a_contender_is_rerun_for_a_gap(void **)
 {
-    UNUSED(state);
     for (int is_close = 0; is_close < 2; is_close++) {
         struct rig rig;
         begin_with_a_result(&rig, "");

@@ -10,7 +10,7 @@
 
 #define PARENT "abcdef0123456789abcdef0123456789"
 #define BODY                                                                           \
-    "sweep: 1\ncommand: 'true {n}'\nobjective: {metric: acc}\n"                        \
+    "sweep: 1\ncommand: 'true {n}'\nobjective: {metric: acc, goal: min}\n"             \
     "space: {n: {int: [0, 100000]}}\n"
 #define NOTIFY "notify: {on: [finished, paused, stopped], command: x}\n"
 #define POOL   "pools: [{name: p, kind: slurm, max_jobs: 4}]\n"
@@ -74,9 +74,8 @@ static uint32_t finished(const struct rig *rig, const char *ref)
     return summary_of(rig, ref).counts[TRIAL_FINISHED];
 }
 
-static void test_requests_reach_the_current_cells(void **state)
+static void test_requests_reach_the_current_cells(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const struct rec_note removed = { .name = TAG_CELL_REMOVED, .value = "true" };
     rig_init(&rig);
@@ -115,9 +114,8 @@ static void test_requests_reach_the_current_cells(void **state)
     rig_fini(&rig);
 }
 
-static void test_cells_advance_evenly_on_one_share(void **state)
+static void test_cells_advance_evenly_on_one_share(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     submit_cell(&rig, "a", 10, "");
@@ -145,9 +143,8 @@ static void test_cells_advance_evenly_on_one_share(void **state)
     rig_fini(&rig);
 }
 
-static void test_one_notification_despite_a_failing_cell(void **state)
+static void test_one_notification_despite_a_failing_cell(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -171,9 +168,8 @@ static void test_one_notification_despite_a_failing_cell(void **state)
     rig_fini(&rig);
 }
 
-static void test_sizes_share_one_pool(void **state)
+static void test_sizes_share_one_pool(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     submit_cell(&rig, "a", 10, POOL "run: {resources: {memory: 1GiB}}\n");
@@ -203,9 +199,8 @@ static void test_sizes_share_one_pool(void **state)
     rig_fini(&rig);
 }
 
-static void test_labels_are_swapped_across_a_restart(void **state)
+static void test_labels_are_swapped_across_a_restart(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     submit_cell(&rig, "a", 1, "");

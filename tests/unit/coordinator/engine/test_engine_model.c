@@ -44,9 +44,8 @@ static void assert_told(const struct rig *rig, const char *cause)
     assert_string_equal(last, cause);
 }
 
-static void the_end_waits_for_the_model(void **state)
+static void the_end_waits_for_the_model(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP ACC);
     finish(&rig, 0, 0.9);
@@ -66,9 +65,8 @@ static void the_end_waits_for_the_model(void **state)
     rig_fini(&rig);
 }
 
-static void a_restart_asks_again_until_it_is_known(void **state)
+static void a_restart_asks_again_until_it_is_known(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP ACC);
     finish(&rig, 0, 0.4);
@@ -84,9 +82,8 @@ static void a_restart_asks_again_until_it_is_known(void **state)
 }
 
 /* A trial that is tried again may be the best then. */
-static void only_another_best_makes_another_version(void **state)
+static void only_another_best_makes_another_version(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP ACC "enqueue: [{n: 1}]\n");
     finish(&rig, 0, 0.4);
@@ -111,9 +108,8 @@ static void only_another_best_makes_another_version(void **state)
 }
 
 /* Though nobody looks at a sweep that is over. */
-static void an_edit_may_make_another_the_best(void **state)
+static void an_edit_may_make_another_the_best(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP ACC);
     finish(&rig, 0, 0.9);
@@ -135,9 +131,8 @@ static void an_edit_may_make_another_the_best(void **state)
     rig_fini(&rig);
 }
 
-static void without_a_good_trial_there_is_none(void **state)
+static void without_a_good_trial_there_is_none(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP ACC "constraints: [acc > 0.9]\n");
     finish(&rig, 0, 0.4);
@@ -148,9 +143,8 @@ static void without_a_good_trial_there_is_none(void **state)
     rig_fini(&rig);
 }
 
-static void a_trial_without_the_file_is_named(void **state)
+static void a_trial_without_the_file_is_named(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP ACC);
     finish(&rig, 0, 0.6);

@@ -24,9 +24,8 @@ static void finish(struct rig *rig, uint32_t trial, double value)
     rig_whole(rig, 1, (struct attempt_key){ 1, trial, 1 }, "acc", value);
 }
 
-static void test_better_ones_and_the_end(void **state)
+static void test_better_ones_and_the_end(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("notify: {on: [best, finished], url: 'http://h/'}\n"));
     finish(&rig, 0, 0.5);
@@ -46,9 +45,8 @@ static void test_better_ones_and_the_end(void **state)
     rig_fini(&rig);
 }
 
-static void test_the_last_trial_is_the_best(void **state)
+static void test_the_last_trial_is_the_best(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig,
           SWEEP("notify: [{on: best, command: x}, {on: finished, command: y}]\n"));
@@ -61,9 +59,8 @@ static void test_the_last_trial_is_the_best(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_restart_tells_nothing_again(void **state)
+static void test_a_restart_tells_nothing_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("notify: {on: [best, paused], command: x}\n"));
     finish(&rig, 0, 0.5);
@@ -77,9 +74,8 @@ static void test_a_restart_tells_nothing_again(void **state)
 }
 
 /* Those of earlier releases refuse keys that they do not know. */
-static void test_agents_do_not_hear_of_it(void **state)
+static void test_agents_do_not_hear_of_it(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP("notify: {url: 'http://h/'}\ntags: {a: b}\n"));
     const struct message *sweep = rig_message(&rig, TO_AGENT_SWEEP, 0);

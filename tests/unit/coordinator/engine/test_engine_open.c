@@ -78,9 +78,8 @@ static uint32_t count(const struct rig *rig, enum trial_state state)
     return rig_summary(rig, "last").counts[state];
 }
 
-static void on_difference(void *ctx, const struct replay_difference *found)
+static void on_difference(void *, const struct replay_difference *found)
 {
-    UNUSED(ctx);
     fail_msg("trial %u: stored %s, derived %s", found->key.trial, found->stored,
              found->derived);
 }
@@ -105,9 +104,8 @@ static void finish(struct rig *rig)
     rig_fini(rig);
 }
 
-static void test_history_has_only_what_trials_took(void **state)
+static void test_history_has_only_what_trials_took(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const struct rec_note both[] = { TAKEN("a", "{\"int\":[0,9]}", "7"),
                                      TAKEN("A", "{\"choice\":[\"p\",\"q\"]}",
@@ -127,9 +125,8 @@ static void test_history_has_only_what_trials_took(void **state)
     finish(&rig);
 }
 
-static void test_hull_has_all_values(void **state)
+static void test_hull_has_all_values(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *first, *second, *hull;
     } table[] = {
@@ -176,9 +173,8 @@ static void test_hull_has_all_values(void **state)
     }
 }
 
-static void test_concurrent_conflict_fails_the_later_trial(void **state)
+static void test_concurrent_conflict_fails_the_later_trial(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const struct rec_note as_int = TAKEN("x", "{\"int\":[0,9]}", "7");
     const struct rec_note as_float[] = { TAKEN("y", "{\"int\":[0,9]}", "1"),
@@ -194,9 +190,8 @@ static void test_concurrent_conflict_fails_the_later_trial(void **state)
     finish(&rig);
 }
 
-static void test_retry_gets_its_values_in_the_newest_revision(void **state)
+static void test_retry_gets_its_values_in_the_newest_revision(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const struct rec_note own = TAKEN("y", "{\"int\":[0,9]}", "7");
     begin(&rig, 2, OPEN("2"));
@@ -212,9 +207,8 @@ static void test_retry_gets_its_values_in_the_newest_revision(void **state)
     finish(&rig);
 }
 
-static void test_widening_stops_but_names_are_added(void **state)
+static void test_widening_stops_but_names_are_added(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1, OPEN("104"));
     for (uint32_t trial = 0; trial < 103; trial++) {
@@ -228,9 +222,8 @@ static void test_widening_stops_but_names_are_added(void **state)
     finish(&rig);
 }
 
-static void test_name_does_not_replace_a_placeholder(void **state)
+static void test_name_does_not_replace_a_placeholder(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1, HEAD "command: train {seed}\nspace: open\n" TRIALS("1"));
     run_trial(&rig, 0, "seed", "{\"spec\":{\"int\":[0,9]},\"value\":3}");
@@ -239,9 +232,8 @@ static void test_name_does_not_replace_a_placeholder(void **state)
     finish(&rig);
 }
 
-static void test_growth_does_not_renew_patience(void **state)
+static void test_growth_does_not_renew_patience(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1,
           HEAD
@@ -255,9 +247,8 @@ static void test_growth_does_not_renew_patience(void **state)
     finish(&rig);
 }
 
-static void test_count_all_creates_exactly_the_budget(void **state)
+static void test_count_all_creates_exactly_the_budget(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 2,
           HEAD "command: train\nspace: open\nbudget: {trials: 2, count: all}\n");

@@ -64,7 +64,7 @@ static int64_t train(struct story *story, int64_t from, int64_t to)
                                    .started = { .time_ms = 1, .resumed = from > 1 } });
     size_t stops = rig_records(&story->rig, REC_STOP_REQUESTED);
     for (int64_t step = from; step <= to; step++) {
-        double value = story->offset - (double)min_i64(step, story->best_step);
+        double value = story->offset - (double)MIN_OF(step, story->best_step);
         report(story, (struct report){ .points = { .len = 1,
                                                    .names = &metric,
                                                    .names_len = 1,
@@ -112,9 +112,8 @@ static void finish(struct story *story, size_t warnings)
     rig_fini(&story->rig);
 }
 
-static void test_value_is_that_of_the_usual_end(void **state)
+static void test_value_is_that_of_the_usual_end(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *file;
         double value;
@@ -138,9 +137,8 @@ static void test_value_is_that_of_the_usual_end(void **state)
 }
 
 /* It may yet show that lengths differ. */
-static void test_a_later_trial_is_not_stopped(void **state)
+static void test_a_later_trial_is_not_stopped(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, LAST);
     undisturbed(&story, 8);
@@ -154,9 +152,8 @@ static void test_a_later_trial_is_not_stopped(void **state)
 }
 
 /* Each run ends three steps after its best, and so all are equally long by chance. */
-static void test_early_stopping_is_left_alone(void **state)
+static void test_early_stopping_is_left_alone(void **)
 {
-    UNUSED(state);
     for (int is_first = 0; is_first <= 1; is_first++) {
         struct story story;
         begin(&story, LAST);
@@ -176,9 +173,8 @@ static void test_early_stopping_is_left_alone(void **state)
     }
 }
 
-static void test_short_jobs_do_not_go_on_for_ever(void **state)
+static void test_short_jobs_do_not_go_on_for_ever(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, LAST);
     undisturbed(&story, 8);
@@ -195,9 +191,8 @@ static void test_short_jobs_do_not_go_on_for_ever(void **state)
     finish(&story, 1);
 }
 
-static void test_stated_epochs_need_no_other_trial(void **state)
+static void test_stated_epochs_need_no_other_trial(void **)
 {
-    UNUSED(state);
     for (int64_t first = 0; first <= 1; first++) {
         struct story story;
         begin(&story, FILE_WITH("last", ", epochs: 8"));
@@ -208,9 +203,8 @@ static void test_stated_epochs_need_no_other_trial(void **state)
     }
 }
 
-static void test_stated_epochs_may_be_a_parameter(void **state)
+static void test_stated_epochs_may_be_a_parameter(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, FILE_WITH("last", ", epochs: n") "enqueue: [{n: 5}]\n");
     attempt(&story, 1, 3, END_PREEMPTED);
@@ -219,9 +213,8 @@ static void test_stated_epochs_may_be_a_parameter(void **state)
     finish(&story, 1);
 }
 
-static void test_stated_epochs_do_not_apply_to_other_steps(void **state)
+static void test_stated_epochs_do_not_apply_to_other_steps(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, FILE_WITH("last", ", epochs: 8"));
     attempt(&story, 1, 20, END_PREEMPTED);
@@ -229,9 +222,8 @@ static void test_stated_epochs_do_not_apply_to_other_steps(void **state)
     finish(&story, 0);
 }
 
-static void test_other_lengths_are_left_alone(void **state)
+static void test_other_lengths_are_left_alone(void **)
 {
-    UNUSED(state);
     static const struct {
         int64_t others[2], saved, last;
     } cases[] = {
@@ -256,9 +248,8 @@ static void test_other_lengths_are_left_alone(void **state)
     }
 }
 
-static void test_a_parameter_may_explain_the_length(void **state)
+static void test_a_parameter_may_explain_the_length(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, LAST "enqueue: [{n: 5}, {n: 5}, {n: 10}]\n");
     undisturbed(&story, 5);
@@ -268,9 +259,8 @@ static void test_a_parameter_may_explain_the_length(void **state)
     finish(&story, 0);
 }
 
-static void test_an_earlier_overrun_is_excluded(void **state)
+static void test_an_earlier_overrun_is_excluded(void **)
 {
-    UNUSED(state);
     for (int could_win = 0; could_win <= 1; could_win++) {
         struct story story;
         begin(&story, LAST);

@@ -43,9 +43,8 @@ static void edit(struct rig *rig, const char *text)
     assert_int_equal(rig->reply_code, ERR_OK);
 }
 
-static void ends_and_goes_on_with_more(void **state)
+static void ends_and_goes_on_with_more(void **)
 {
-    UNUSED(state);
     static const double values[] = { 1, 3, 2, 3, 0, 5, 1, 2 };
     struct rig rig;
     begin(&rig, 1, HEAD "budget: {patience: 3}\n");
@@ -65,9 +64,8 @@ static void ends_and_goes_on_with_more(void **state)
 }
 
 /* What ran when patience ended may be better yet. */
-static void a_late_best_goes_on(void **state)
+static void a_late_best_goes_on(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 2, HEAD "budget: {patience: 2}\n");
     rig_whole(&rig, 1, key(0), "acc", 5);
@@ -84,9 +82,8 @@ static void a_late_best_goes_on(void **state)
     rig_fini(&rig);
 }
 
-static void overtaking_a_trial_with_a_failed_seed_is_an_improvement(void **state)
+static void overtaking_a_trial_with_a_failed_seed_is_an_improvement(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1, HEAD "repeats: 3\nbudget: {patience: 2}\n");
     for (size_t i = 0; i < rig_count(&rig, TO_AGENT_ASSIGN); i++) {
@@ -104,9 +101,8 @@ static void overtaking_a_trial_with_a_failed_seed_is_an_improvement(void **state
     rig_fini(&rig);
 }
 
-static void small_gains_do_not_count(void **state)
+static void small_gains_do_not_count(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1, HEAD "budget: {patience: 3, gain: 1%, trials: 100}\n");
     rig_whole(&rig, 1, key(0), "acc", 0.9);
@@ -127,9 +123,8 @@ static void report(struct rig *rig, uint32_t trial, double acc, double size)
 }
 
 /* Several objectives: the front has to gain volume. */
-static void fronts_have_patience_too(void **state)
+static void fronts_have_patience_too(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, 1,
           "sweep: 1\nname: e\ncommand: 'true {n}'\nspace: {n: {int: [0, 1000]}}\n"
@@ -149,22 +144,6 @@ static void fronts_have_patience_too(void **state)
     rig_fini(&rig);
 }
 
-/* Those of earlier releases know neither patience nor bounds that name a parameter. */
-static void agents_read_what_they_know(void **state)
-{
-    UNUSED(state);
-    struct rig rig;
-    begin(&rig, 1,
-          "sweep: 1\nname: e\ncommand: 'true [ {b} ]'\nobjective: {metric: acc}\n"
-          "space:\n  n: {int: [0, 9]}\n  k: [x, y, z]\n"
-          "  b: {int: [1, n], when: k == x}\nbudget: {patience: 2}\n");
-    const struct message *sweep = rig_message(&rig, TO_AGENT_SWEEP, 0);
-    assert_non_null(sweep);
-    assert_null(strstr(sweep->as.sweep.spec, "patience"));
-    assert_non_null(strstr(sweep->as.sweep.spec, "b: {int: [1, 9], when: \"k == x\"}"));
-    rig_fini(&rig);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,7 +151,7 @@ int main(void)
         TEST(a_late_best_goes_on),
         TEST(small_gains_do_not_count),
         TEST(fronts_have_patience_too),
-        TEST(agents_read_what_they_know),
+
         TEST(overtaking_a_trial_with_a_failed_seed_is_an_improvement),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

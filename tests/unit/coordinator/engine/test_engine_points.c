@@ -45,9 +45,8 @@ static const struct trial *trial(const struct rig *rig, uint32_t number)
     return engine_trial(rig->engine, key(number, 0));
 }
 
-static void they_run_before_others_and_beyond_the_budget(void **state)
+static void they_run_before_others_and_beyond_the_budget(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "random");
     rig_hello(&rig, 1, "a", 1, 1);
@@ -70,9 +69,8 @@ static void they_run_before_others_and_beyond_the_budget(void **state)
     rig_fini(&rig);
 }
 
-static void an_ended_sweep_goes_on_for_them(void **state)
+static void an_ended_sweep_goes_on_for_them(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "random");
     rig_hello(&rig, 1, "a", 1, 1);
@@ -95,9 +93,8 @@ static void an_ended_sweep_goes_on_for_them(void **state)
     rig_fini(&rig);
 }
 
-static void wrong_points_change_nothing(void **state)
+static void wrong_points_change_nothing(void **)
 {
-    UNUSED(state);
     static const char *const cases[][2] = {
         { "x", "line 1" },
         { "{}", "expected an array" },
@@ -129,9 +126,8 @@ static void wrong_points_change_nothing(void **state)
     rig_fini(&rig);
 }
 
-static void results_are_history(void **state)
+static void results_are_history(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "learning");
     assert_int_equal(
@@ -162,15 +158,15 @@ static void results_are_history(void **state)
 }
 
 /* The rig's sampler begins at 0 without history and counts up past what was tried. */
-static void an_imported_point_is_not_tried_again(void **state)
+static void an_imported_point_is_not_tried_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
-    rig_submit(&rig,
-               "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc}\n"
-               "space:\n  n: {int: [0, 9]}\nbudget: {trials: 20}\n"
-               "search: {sampler: learning}\n");
+    rig_submit(
+        &rig,
+        "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: min}\n"
+        "space:\n  n: {int: [0, 9]}\nbudget: {trials: 20}\n"
+        "search: {sampler: learning}\n");
     assert_int_equal(points(&rig, STEER_IMPORT,
                             "[{\"params\": {\"n\": 9}, \"value\": 1},"
                             " {\"params\": {\"n\": 0}, \"value\": 1}]"),

@@ -121,7 +121,7 @@ static struct attempt_key running_at(const struct rig *rig, const char *id)
     LIST_FOREACH (node, &agent->attempts) {
         return attempt_key_of(container_of(node, struct attempt, agent_node));
     }
-    return (struct attempt_key){ 0 };
+    return (struct attempt_key){};
 }
 
 static const struct pool_job *job(const struct rig *rig, uint32_t number)
@@ -131,9 +131,8 @@ static const struct pool_job *job(const struct rig *rig, uint32_t number)
 
 /* ---- tests ---- */
 
-static void test_jobs_for_what_agents_have_no_room_for(void **state)
+static void test_jobs_for_what_agents_have_no_room_for(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     begin(&rig, "{kind: slurm}", HEAD "budget: {trials: 40}\nrun: {parallel: 4}\n");
@@ -154,14 +153,14 @@ static void test_jobs_for_what_agents_have_no_room_for(void **state)
 }
 
 /* Without a budget of trials a small space is the end. */
-static void test_jobs_for_as_many_points_as_there_are(void **state)
+static void test_jobs_for_as_many_points_as_there_are(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
-    begin(&rig, "{kind: slurm}",
-          "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc}\n"
-          "space:\n  n: {int: [0, 1]}\n  m: [a, b, c]\nbudget: {time: 1h}\n");
+    begin(
+        &rig, "{kind: slurm}",
+        "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: min}\n"
+        "space:\n  n: {int: [0, 1]}\n  m: [a, b, c]\nbudget: {time: 1h}\n");
     serve(&rig, &answered, 1000);
     hello(&rig, 1, "a", "winnow-00000000-1");
     serve(&rig, &answered, 10000);
@@ -170,11 +169,11 @@ static void test_jobs_for_as_many_points_as_there_are(void **state)
 }
 
 /* Points of `winnow ask-tell` are evaluated by whoever asks for them. */
-static void test_no_jobs_for_points_that_are_asked_for(void **state)
+static void test_no_jobs_for_points_that_are_asked_for(void **)
 {
-    UNUSED(state);
-    static const char text[] = "sweep: 1\nname: s\nobjective: {metric: acc}\n"
-                               "space:\n  n: {int: [0, 100000]}\n";
+    static const char text[] =
+        "sweep: 1\nname: s\nobjective: {metric: acc, goal: min}\n"
+        "space:\n  n: {int: [0, 100000]}\n";
     struct rig rig;
     const uint8_t bytes[16] = { 7 };
     rig_init(&rig);
@@ -193,9 +192,8 @@ static void test_no_jobs_for_points_that_are_asked_for(void **state)
     rig_fini(&rig);
 }
 
-static void test_enough_agents_need_no_jobs(void **state)
+static void test_enough_agents_need_no_jobs(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     rig_init(&rig);
@@ -208,9 +206,8 @@ static void test_enough_agents_need_no_jobs(void **state)
 }
 
 /* Killed while it asked: the job is on disk, and the site may have it. */
-static void test_a_restart_neither_loses_nor_doubles(void **state)
+static void test_a_restart_neither_loses_nor_doubles(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     begin(&rig, "{kind: slurm}", SWEEP);
@@ -224,9 +221,8 @@ static void test_a_restart_neither_loses_nor_doubles(void **state)
     rig_fini(&rig);
 }
 
-static void test_nothing_stays_when_sweeps_are_over(void **state)
+static void test_nothing_stays_when_sweeps_are_over(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     begin(&rig, "{kind: slurm}", HEAD "budget: {trials: 3}\n");
@@ -256,9 +252,8 @@ static void refuse(struct rig *rig)
     rig_clear(rig);
 }
 
-static void test_refusals_are_told(void **state)
+static void test_refusals_are_told(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{kind: slurm}", SWEEP);
     refuse(&rig);
@@ -271,9 +266,8 @@ static void test_refusals_are_told(void **state)
     rig_fini(&rig);
 }
 
-static void test_why_a_trial_waits(void **state)
+static void test_why_a_trial_waits(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     begin(&rig, "{kind: slurm}", SWEEP);
@@ -290,9 +284,8 @@ static void test_why_a_trial_waits(void **state)
     rig_fini(&rig);
 }
 
-static void test_waiting_before_the_first_job(void **state)
+static void test_waiting_before_the_first_job(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     pool(&rig, POOL_VERB_ADD, NULL, "{kind: slurm}");
@@ -301,9 +294,8 @@ static void test_waiting_before_the_first_job(void **state)
     rig_fini(&rig);
 }
 
-static void test_changed_setup_replaces_pending_jobs(void **state)
+static void test_changed_setup_replaces_pending_jobs(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     begin(&rig, "{kind: slurm, before: a}", SWEEP);
@@ -318,9 +310,8 @@ static void test_changed_setup_replaces_pending_jobs(void **state)
 }
 
 /* Job 1 is preempted and runs again at b, while job 2 starts at a. */
-static void test_jobs_change_places(void **state)
+static void test_jobs_change_places(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     begin(&rig, "{kind: slurm}", SWEEP);
@@ -341,9 +332,8 @@ static void test_jobs_change_places(void **state)
 
 /* ---- pools in a sweep's file ---- */
 
-static void test_a_files_pool_follows_it(void **state)
+static void test_a_files_pool_follows_it(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, NULL, SWEEP "pools: {kind: slurm, partition: short}\n");
     const struct pools *pools = &rig.engine->pools;
@@ -363,9 +353,8 @@ static void test_a_files_pool_follows_it(void **state)
 }
 
 /* Trials still wait, but not for that pool. */
-static void test_a_pool_taken_out_of_the_file(void **state)
+static void test_a_pool_taken_out_of_the_file(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     begin(&rig, NULL, SWEEP "pools: slurm\n");
@@ -379,9 +368,8 @@ static void test_a_pool_taken_out_of_the_file(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_files_pool_goes_with_the_sweep(void **state)
+static void test_a_files_pool_goes_with_the_sweep(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     begin(&rig, NULL, HEAD "budget: {trials: 1}\npools: slurm\n");
@@ -401,9 +389,8 @@ static void test_a_files_pool_goes_with_the_sweep(void **state)
 }
 
 /* Its last trials may take hours. */
-static void test_a_sweep_that_drains_has_no_pool(void **state)
+static void test_a_sweep_that_drains_has_no_pool(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "mine", 1, 40);
@@ -426,9 +413,8 @@ static void test_a_sweep_that_drains_has_no_pool(void **state)
 
 /* ---- people ---- */
 
-static void test_what_people_say(void **state)
+static void test_what_people_say(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{kind: slurm, max_jobs: 3}", SWEEP);
     const struct pools *pools = &rig.engine->pools;
@@ -450,9 +436,8 @@ static void test_what_people_say(void **state)
 }
 
 /* It would only come back. */
-static void test_a_files_pool_is_removed_there(void **state)
+static void test_a_files_pool_is_removed_there(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, NULL, SWEEP "pools: slurm\n");
     pool(&rig, POOL_VERB_REMOVE, "slurm", NULL);
@@ -481,23 +466,19 @@ static void start_in_job(struct rig *rig, size_t *answered)
     rig_advance(rig, POOL_TICK_MS);
 }
 
-static void test_a_whole_job_without_a_checkpoint(void **state)
+static void test_a_whole_job_without_a_checkpoint(void **)
 {
-    UNUSED(state);
     static const struct {
         bool whole_job, saved, has_other_agent;
-        uint32_t rules;
         enum attempt_end end;
-    } cases[] = { { true, false, false, 5, END_TIMEOUT },
-                  { false, false, false, 5, END_PREEMPTED },
-                  { true, true, false, 5, END_PREEMPTED },
-                  { true, false, true, 5, END_PREEMPTED },
-                  { true, false, false, 4, END_PREEMPTED } };
+    } cases[] = { { true, false, false, END_TIMEOUT },
+                  { false, false, false, END_PREEMPTED },
+                  { true, true, false, END_PREEMPTED },
+                  { true, false, true, END_PREEMPTED } };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct rig rig;
         size_t answered = 0;
         start_in_job(&rig, &answered);
-        first_trial(&rig)->sweep->rules = cases[i].rules;
         if (cases[i].has_other_agent) {
             rig_hello(&rig, 2, "mine", 1, 1);
         }
@@ -531,9 +512,8 @@ wait_beside_idle_agent(struct rig *rig, size_t *answered, const char *line, int6
     }
 }
 
-static void test_a_suspended_job_keeps_its_trial(void **state)
+static void test_a_suspended_job_keeps_its_trial(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *line;
         int leases;
@@ -553,9 +533,8 @@ static void test_a_suspended_job_keeps_its_trial(void **state)
     }
 }
 
-static void test_jobs_for_fractions_of_a_gpu(void **state)
+static void test_jobs_for_fractions_of_a_gpu(void **)
 {
-    UNUSED(state);
     struct rig rig;
     bool found = false;
     begin(&rig, "{kind: slurm, slots: 7}", SWEEP "run: {resources: {gpus: 0.3}}\n");
@@ -606,9 +585,8 @@ static void end_after(struct rig *rig,
                                      .end_ms = rig->now_ms + minutes * MINUTE_MS } } });
 }
 
-static void test_trials_start_where_they_can_finish(void **state)
+static void test_trials_start_where_they_can_finish(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *run;
         int64_t took, left;
@@ -642,9 +620,8 @@ static void test_trials_start_where_they_can_finish(void **state)
     }
 }
 
-static void test_a_late_job_takes_the_trials_of_a_quicker_sweep(void **state)
+static void test_a_late_job_takes_the_trials_of_a_quicker_sweep(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, NULL, SWEEP);
     hello(&rig, 1, "first", NULL);
@@ -674,9 +651,8 @@ static void expect_wait(const struct rig *rig, const char *part)
     }
 }
 
-static void test_the_reason_to_wait(void **state)
+static void test_the_reason_to_wait(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t answered = 0;
     begin(&rig, "{kind: slurm}", SWEEP);
@@ -687,19 +663,18 @@ static void test_the_reason_to_wait(void **state)
     expect_wait(&rig, "cannot poll its jobs: squeue: error");
     hello(&rig, 1, "a", NULL);
     expect_wait(&rig, NULL);
-    rig_advance(&rig, 19999);
+    rig_advance_heard(&rig, 1, 179999);
     expect_wait(&rig, NULL);
     rig_advance(&rig, 1);
-    expect_wait(&rig, "agent 'a' is preparing");
+    expect_wait(&rig, "an agent is preparing");
     rig_started(&rig, 1, running_at(&rig, "a"), 1);
     expect_wait(&rig, NULL);
     rig_fini(&rig);
 }
 
 /* The earlier coordinator may have seen the job listed just before it crashed. */
-static void test_a_refused_job_is_polled_twice_after_a_restart(void **state)
+static void test_a_refused_job_is_polled_twice_after_a_restart(void **)
 {
-    UNUSED(state);
     struct rig rig;
     size_t polls = 0;
     begin(&rig, "{kind: slurm, max_jobs: 1}", SWEEP);
@@ -717,9 +692,8 @@ static void test_a_refused_job_is_polled_twice_after_a_restart(void **state)
     rig_fini(&rig);
 }
 
-static void test_the_first_agent_after_an_outage_takes_no_trial(void **state)
+static void test_the_first_agent_after_an_outage_takes_no_trial(void **)
 {
-    UNUSED(state);
     static const char *const pools[] = {
         "{kind: ssh, hosts: 'a,b', slots: 1}",
         "{kind: ssh, hosts: a, slots: 1}, {kind: ssh, name: b, hosts: b, slots: 1}"

@@ -70,9 +70,8 @@ static void report(struct rig *rig, uint64_t seq, uint64_t ticket)
     rig_step(rig, event);
 }
 
-static void answered_when_the_agent_reported_them(void **state)
+static void answered_when_the_agent_reported_them(void **)
 {
-    UNUSED(state);
     struct rig rig;
     start(&rig);
     assert_int_equal(post(&rig), 0);
@@ -90,9 +89,8 @@ static void answered_when_the_agent_reported_them(void **state)
     rig_fini(&rig);
 }
 
-static void a_trial_that_ended_meanwhile_is_said(void **state)
+static void a_trial_that_ended_meanwhile_is_said(void **)
 {
-    UNUSED(state);
     struct rig rig;
     start(&rig);
     rig_started(&rig, A, first, 1);
@@ -102,9 +100,8 @@ static void a_trial_that_ended_meanwhile_is_said(void **state)
     rig_fini(&rig);
 }
 
-static void an_agent_that_is_away_is_asked_again_later(void **state)
+static void an_agent_that_is_away_is_asked_again_later(void **)
 {
-    UNUSED(state);
     struct rig rig;
     start(&rig);
     rig_started(&rig, A, first, 1);
@@ -117,9 +114,8 @@ static void an_agent_that_is_away_is_asked_again_later(void **state)
 }
 
 /* A ticket in a report that the agent had spooled before the coordinator was killed. */
-static void tickets_of_former_processes_mean_nothing(void **state)
+static void tickets_of_former_processes_mean_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     start(&rig);
     rig_started(&rig, A, first, 1);

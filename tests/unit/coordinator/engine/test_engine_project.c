@@ -11,7 +11,7 @@
 #include "tests/lib/test.h"
 
 #define SWEEP                                                                          \
-    "sweep: 1\nname: e\ncommand: 'true {n}'\nobjective: {metric: acc}\n"               \
+    "sweep: 1\nname: e\ncommand: 'true {n}'\nobjective: {metric: acc, goal: min}\n"    \
     "space:\n  n: {int: [0, 1000]}\nbudget: {trials: 9}\n"                             \
     "run: {resources: {gpus: 1}}\n" /* nothing is given out in advance */
 #define TAGS "tags: {team: a}\n"
@@ -76,9 +76,8 @@ static void begin(struct rig *rig, const char *package)
     rig_hello(rig, 1, "a", 1, 1);
 }
 
-static void test_keeps_what_it_began_with(void **state)
+static void test_keeps_what_it_began_with(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "one");
     const struct message *sweep = rig_message(&rig, TO_AGENT_SWEEP, 0);
@@ -96,9 +95,8 @@ static void test_keeps_what_it_began_with(void **state)
     rig_fini(&rig);
 }
 
-static void test_edits(void **state)
+static void test_edits(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "one");
     edit(&rig, SWEEP TAGS "search: {seed: 5}\n", NULL); /* one key: the same program */
@@ -114,9 +112,8 @@ static void test_edits(void **state)
     rig_fini(&rig);
 }
 
-static void test_late_package(void **state)
+static void test_late_package(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, NULL);
     assert_null(rig_message(&rig, TO_AGENT_SWEEP, 0)->as.sweep.project);
@@ -152,9 +149,8 @@ static char *written(const struct rec_note *notes, size_t len)
     return strbuf_take(&out);
 }
 
-static void test_tags(void **state)
+static void test_tags(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "one");
     const struct rec_sweep_created *created =
@@ -170,183 +166,14 @@ static void test_tags(void **state)
     rig_fini(&rig);
 }
 
-static void test_outdated_agent_is_tagged_once(void **state)
-{
-    UNUSED(state);
-    static const char text[] =
-        "sweep: 1\nname: e\ncommand: 'true {x}'\n"
-        "objective: {metric: acc}\nspace: {x: [0.5, 1.0, 007]}\n"
-        "enqueue: [{x: 0.5}, {x: 1}, {x: 7}]\nbudget: {trials: 3}\n";
-    for (size_t outdated = 0; outdated < 2; outdated++) {
-        struct rig rig;
-        rig_init(&rig);
-        rig_submit(&rig, text);
-        assert_int_equal(rig.reply_code, ERR_OK);
-        rig_step(&rig, (struct event){
-                           .kind = EV_HELLO,
-                           .peer = 1,
-                           .as.hello = { .agent_id = "a",
-                                         .host = "h",
-                                         .boot = 1,
-                                         .slots = 3,
-                                         .cpus = 3,
-                                         .rules = outdated == 1 ? 3 : SWEEP_RULES } });
-        assert_int_equal(rig_message(&rig, TO_AGENT_SWEEP, 0)->as.sweep.rules,
-                         SWEEP_RULES);
-        assert_int_equal(rig_records(&rig, REC_ASSIGNED), 3);
-        assert_int_equal(rig_records(&rig, REC_PROJECT), outdated);
-        if (outdated == 1) {
-            const struct rec_note *tag = first(&rig, REC_PROJECT)->as.project.tags;
-            assert_string_equal(tag->name, TAG_OUTDATED_AGENT);
-            assert_non_null(strstr(tag->value, "passes x=1.0 as 1;"));
-        }
-        rig_fini(&rig);
-    }
-}
-
-static void test_agent_with_rules_4(void **state)
-{
-    UNUSED(state);
-    static const struct {
-        const char *choices, *more;
-        size_t assigned;
-        const char *warning;
-    } table[] = {
-        { "1e5, 1e6", "", 1, NULL },
-        { "1e5, 2.5e5", "", 1, "passes the choices of x as typed" },
-        { "1e5, 1e6", "project: {copy: true}", 1, "deletes the files" },
-        { "1e5, True", "spelling: typed", 1, NULL },
-        { "1e5, True", "spelling: canonical", 0, "no trials of sweeps with the key" },
-    };
-    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        struct rig rig;
-        AUTO_FREE char *text = mem_printf(
-            "sweep: 1\nname: e\ncommand: 'true {x}'\nobjective: {metric: acc}\n"
-            "space: {x: [%s, 7]}\nenqueue: [{x: 1e5}]\nbudget: {trials: 2}\n%s\n",
-            table[i].choices, table[i].more);
-        rig_init(&rig);
-        rig_submit(&rig, text);
-        rig_step(&rig, (struct event){ .kind = EV_HELLO,
-                                       .peer = 1,
-                                       .as.hello = { .agent_id = "a",
-                                                     .host = "h",
-                                                     .boot = 1,
-                                                     .slots = 1,
-                                                     .cpus = 1,
-                                                     .rules = 4 } });
-        assert_int_equal(rig_records(&rig, REC_ASSIGNED), table[i].assigned);
-        assert_int_equal(rig_records(&rig, REC_PROJECT), table[i].warning != NULL);
-        if (table[i].assigned > 0) {
-            const char *sent = rig_message(&rig, TO_AGENT_SWEEP, 0)->as.sweep.spec;
-            assert_null(strstr(sent, "spelling"));
-        }
-        if (table[i].warning != NULL) {
-            assert_non_null(strstr(first(&rig, REC_PROJECT)->as.project.tags->value,
-                                   table[i].warning));
-        }
-        rig_fini(&rig);
-    }
-}
-
-static void test_outdated_agent_with_a_pruner_is_tagged(void **state)
-{
-    UNUSED(state);
-    struct rig rig;
-    rig_init_with(&rig, &pruner_registry_all);
-    rig_submit(&rig,
-               "sweep: 1\nname: e\ncommand: 'true {x}'\nobjective: {metric: acc}\n"
-               "space: {x: [a, b]}\nbudget: {trials: 2}\nstop: {pruner: auto}\n"
-               "enqueue: [{x: a}, {x: b}]\n");
-    rig_step(&rig, (struct event){ .kind = EV_HELLO,
-                                   .peer = 1,
-                                   .as.hello = { .agent_id = "a",
-                                                 .host = "h",
-                                                 .boot = 1,
-                                                 .slots = 2,
-                                                 .cpus = 2,
-                                                 .rules = 3 } });
-    assert_int_equal(rig_records(&rig, REC_PROJECT), 1);
-    assert_non_null(
-        strstr(first(&rig, REC_PROJECT)->as.project.tags->value, "fractional epochs"));
-    rig_fini(&rig);
-}
-
-static void test_outdated_agent_gets_no_open_or_advisory_trials(void **state)
-{
-    UNUSED(state);
-    static const char *const endings[] = { "open: true\n",
-                                           "stop: {pruner: median, advisory: true}\n",
-                                           "" };
-    for (size_t i = 0; i < ARRAY_LEN(endings); i++) {
-        AUTO_FREE char *text = mem_printf(
-            "sweep: 1\nname: e\ncommand: 'true {x}'\nobjective: {metric: acc}\n"
-            "space: {x: [a, b]}\nbudget: {trials: 2}\nenqueue: [{x: a}]\n%s",
-            endings[i]);
-        bool ordinary = endings[i][0] == '\0';
-        struct event hello = { .kind = EV_HELLO,
-                               .peer = 1,
-                               .as.hello = { .agent_id = "old",
-                                             .host = "h",
-                                             .boot = 1,
-                                             .slots = 1,
-                                             .cpus = 1,
-                                             .rules = 3 } };
-        struct rig rig;
-        rig_init_with(&rig, &pruner_registry_all);
-        rig_submit(&rig, text);
-        assert_int_equal(rig.reply_code, ERR_OK);
-        rig_step(&rig, hello);
-        assert_int_equal(rig_records(&rig, REC_ASSIGNED), ordinary);
-        assert_int_equal(rig_records(&rig, REC_PROJECT), !ordinary);
-        if (!ordinary) {
-            hello.peer = 2;
-            hello.as.hello.agent_id = "new";
-            hello.as.hello.rules = SWEEP_RULES;
-            rig_step(&rig, hello);
-            assert_int_equal(rig_records(&rig, REC_ASSIGNED), 1);
-        }
-        rig_fini(&rig);
-    }
-}
-
-/* The checks of earlier releases keep no predictions, and run anywhere. */
-static void test_outdated_agent_gets_no_model_checks(void **state)
-{
-    UNUSED(state);
-    static const char *const options[] = { "--to, out, ", "" };
-    for (size_t i = 0; i < ARRAY_LEN(options); i++) {
-        AUTO_FREE char *text = mem_printf(
-            "sweep: 1\nname: check\ncommand: [winnow, evaluate, %s'{x}', y]\n"
-            "objective: {metric: rows}\nspace: {x: [a, b]}\nbudget: {trials: 2}\n"
-            "enqueue: [{x: a}]\n",
-            options[i]);
-        struct event hello = { .kind = EV_HELLO,
-                               .peer = 1,
-                               .as.hello = { .agent_id = "old",
-                                             .host = "h",
-                                             .boot = 1,
-                                             .slots = 1,
-                                             .cpus = 1,
-                                             .rules = 3 } };
-        struct rig rig;
-        rig_init_with(&rig, &pruner_registry_all);
-        rig_submit(&rig, text);
-        assert_int_equal(rig.reply_code, ERR_OK);
-        rig_step(&rig, hello);
-        assert_int_equal(rig_records(&rig, REC_ASSIGNED), options[i][0] == '\0');
-        rig_fini(&rig);
-    }
-}
-
 static void fail_trial(struct rig *rig, uint32_t trial)
 {
     rig_started(rig, 1, (struct attempt_key){ 1, trial, 1 }, 1);
     rig_ended(rig, 1, (struct attempt_key){ 1, trial, 1 }, 2, END_FAILED);
 }
 
-static void test_failures_of_an_old_program_are_forgotten(void **state)
+static void test_failures_of_an_old_program_are_forgotten(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *tag; /* NULL: an edit brings another package */
         uint32_t rules;
@@ -392,11 +219,7 @@ int main(void)
         TEST(test_late_package),
         TEST(test_tags),
         TEST(test_failures_of_an_old_program_are_forgotten),
-        TEST(test_outdated_agent_is_tagged_once),
-        TEST(test_agent_with_rules_4),
-        TEST(test_outdated_agent_gets_no_open_or_advisory_trials),
-        TEST(test_outdated_agent_gets_no_model_checks),
-        TEST(test_outdated_agent_with_a_pruner_is_tagged)
+
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -40,7 +40,7 @@ static void run_metric_to(struct rig *rig,
                           int64_t step,
                           double value)
 {
-    const uint32_t names[1] = { 0 };
+    const uint32_t names[1] = {};
     struct report report = { .key = at,
                              .first_seq = 1,
                              .has_started = true,
@@ -82,9 +82,8 @@ static const struct record *last_assigned(const struct rig *rig)
     return rig->records.ptr[end - 1];
 }
 
-static void the_best_of_a_rung_goes_on(void **state)
+static void the_best_of_a_rung_goes_on(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "local", 3);
     stopped_at(&rig, 1, key(0, 1), 1, 0.9); /* alone nobody is among the best half */
@@ -105,9 +104,8 @@ static void the_best_of_a_rung_goes_on(void **state)
 
 /* What an attempt before had reached is not held against its successor, which goes on
  * from there, before that says something itself. */
-static void another_metric_decides_nothing(void **state)
+static void another_metric_decides_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init_with(&rig, &pruner_registry_all);
     rig_submit(&rig, HEAD "stop: {pruner: median, startup_trials: 1}\n"
@@ -123,9 +121,8 @@ static void another_metric_decides_nothing(void **state)
 }
 
 /* One that ranks high enough at once is not stopped at all. */
-static void who_is_good_enough_is_not_stopped(void **state)
+static void who_is_good_enough_is_not_stopped(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "local", 3);
     stopped_at(&rig, 1, key(0, 1), 1, 0.5);
@@ -136,9 +133,8 @@ static void who_is_good_enough_is_not_stopped(void **state)
 
 /* A sweep whose budget is used up ends when nobody may go on any more, and then the
  * agent hears that it may remove their files. */
-static void a_sweep_ends_when_nobody_may_go_on(void **state)
+static void a_sweep_ends_when_nobody_may_go_on(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "local", 2);
     stopped_at(&rig, 1, key(0, 1), 1, 0.9);
@@ -161,9 +157,8 @@ static void a_sweep_ends_when_nobody_may_go_on(void **state)
     rig_fini(&rig);
 }
 
-static void a_restart_lets_the_same_go_on(void **state)
+static void a_restart_lets_the_same_go_on(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "local", 3);
     stopped_at(&rig, 1, key(0, 1), 1, 0.9);
@@ -177,9 +172,8 @@ static void a_restart_lets_the_same_go_on(void **state)
 
 /* Its files are at a: it waits for a, and others get the place. When a is gone for a
  * lease it begins anew. */
-static void it_goes_on_where_its_files_are(void **state)
+static void it_goes_on_where_its_files_are(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "local", 4);
     stopped_at(&rig, 1, key(0, 1), 1, 0.9);
@@ -201,9 +195,8 @@ static void it_goes_on_where_its_files_are(void **state)
 }
 
 /* … and what it had reached before counts no more. */
-static void who_begins_anew_loses_its_best(void **state)
+static void who_begins_anew_loses_its_best(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init_with(&rig, &pruner_registry_all);
     rig_submit(&rig, "sweep: 1\nname: s\ncommand: 'true {n}'\n"
@@ -223,9 +216,8 @@ static void who_begins_anew_loses_its_best(void **state)
     rig_fini(&rig);
 }
 
-static void other_rules_end_it(void **state)
+static void other_rules_end_it(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "local", 5);
     stopped_at(&rig, 1, key(0, 1), 1, 0.9);
@@ -250,9 +242,8 @@ static void other_rules_end_it(void **state)
     rig_fini(&rig);
 }
 
-static void checkpoints_of_trials_that_are_over_are_dropped(void **state)
+static void checkpoints_of_trials_that_are_over_are_dropped(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "local", 4);
     stopped_at(&rig, 1, key(0, 1), 1, 0.5);
@@ -277,9 +268,8 @@ static void checkpoints_of_trials_that_are_over_are_dropped(void **state)
     rig_fini(&rig);
 }
 
-static void explain_says_what_it_takes(void **state)
+static void explain_says_what_it_takes(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "local", 9);
     stopped_at(&rig, 1, key(0, 1), 1, 0.5);
@@ -297,9 +287,8 @@ static void explain_says_what_it_takes(void **state)
     rig_fini(&rig);
 }
 
-static void what_it_needs_is_said(void **state)
+static void what_it_needs_is_said(void **)
 {
-    UNUSED(state);
     static const char *const cases[][2] = {
         { HEAD PROMOTE "budget: {trials: 3}\n", "add 'run: {checkpoint: auto}'" },
         { HEAD
@@ -322,9 +311,8 @@ static void what_it_needs_is_said(void **state)
     rig_fini(&rig);
 }
 
-static void the_last_resort_keeps_its_checkpoint(void **state)
+static void the_last_resort_keeps_its_checkpoint(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "local", 1);
     run_to(&rig, 1, key(0, 1), 1, 0.9);
@@ -339,9 +327,8 @@ static void the_last_resort_keeps_its_checkpoint(void **state)
     rig_fini(&rig);
 }
 
-static void the_last_resort_follows_a_cancelled_retry(void **state)
+static void the_last_resort_follows_a_cancelled_retry(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init_with(&rig, &pruner_registry_all);
     rig_submit(&rig, HEAD PROMOTE RETRIES "budget: {trials: 2}\n");
@@ -363,9 +350,8 @@ static void the_last_resort_follows_a_cancelled_retry(void **state)
     rig_fini(&rig);
 }
 
-static void promoting_the_best_trial_keeps_the_patience(void **state)
+static void promoting_the_best_trial_keeps_the_patience(void **)
 {
-    UNUSED(state);
     struct rig rig;
     static const double values[] = { 0.3, 0.2, 0.1, 0.9, 0.5 };
     rig_init_with(&rig, &pruner_registry_all);

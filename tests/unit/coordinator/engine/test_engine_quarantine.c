@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/minmax.h"
 #include "coordinator/engine/engine_state.h"
 #include "core/repeat.h"
 #include "tests/lib/test.h"
@@ -77,7 +78,7 @@ static void start_job(struct rig *rig, uint64_t peer, const char *node, uint32_t
 static void pass(struct rig *rig, int64_t ms)
 {
     for (int64_t left_ms = ms; left_ms > 0; left_ms -= 10 * MS_PER_S) {
-        rig_advance(rig, left_ms < 10 * MS_PER_S ? left_ms : 10 * MS_PER_S);
+        rig_advance(rig, MIN_OF(left_ms, 10 * MS_PER_S));
         rig_step(rig, (struct event){ .kind = EV_HEARTBEAT, .peer = BAD });
         rig_step(rig, (struct event){ .kind = EV_HEARTBEAT, .peer = GOOD });
     }
@@ -102,9 +103,8 @@ static void finish_without_failures(struct rig *rig)
     assert_int_equal(summary.counts[TRIAL_FAILED], 0);
 }
 
-static void test_a_faulty_node_loses_no_trial(void **state)
+static void test_a_faulty_node_loses_no_trial(void **)
 {
-    UNUSED(state);
     struct rig rig;
     quarantine(&rig);
     assert_string_equal(
@@ -114,9 +114,8 @@ static void test_a_faulty_node_loses_no_trial(void **state)
     rig_fini(&rig);
 }
 
-static void test_three_faulty_nodes_lose_no_trial(void **state)
+static void test_three_faulty_nodes_lose_no_trial(void **)
 {
-    UNUSED(state);
     const uint64_t other = 3;
     struct rig rig;
     rig_init(&rig);
@@ -137,9 +136,8 @@ static void test_three_faulty_nodes_lose_no_trial(void **state)
 }
 
 /* Its prefetched attempt starts before the recall arrives, too. */
-static void test_a_node_that_breaks_later(void **state)
+static void test_a_node_that_breaks_later(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP);
     end(&rig, BAD, END_EXITED);
@@ -150,9 +148,8 @@ static void test_a_node_that_breaks_later(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_faulty_node_loses_no_repeat(void **state)
+static void test_a_faulty_node_loses_no_repeat(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP "repeats: 3\n");
     end(&rig, BAD, END_EXITED);
@@ -166,9 +163,8 @@ static void test_a_faulty_node_loses_no_repeat(void **state)
     rig_fini(&rig);
 }
 
-static void test_occasional_failures_do_not_move(void **state)
+static void test_occasional_failures_do_not_move(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP);
     for (unsigned i = 0; i < 3 * SUSPECT_FAILURES; i++) {
@@ -180,9 +176,8 @@ static void test_occasional_failures_do_not_move(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_pending_verdict_spares_the_queue(void **state)
+static void test_a_pending_verdict_spares_the_queue(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SWEEP);
     end_all(&rig, BAD, END_FAILED);
@@ -195,9 +190,8 @@ static void test_a_pending_verdict_spares_the_queue(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_bug_pauses_and_names_the_nodes(void **state)
+static void test_a_bug_pauses_and_names_the_nodes(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     start_job(&rig, BAD, "n1", 1);
@@ -212,9 +206,8 @@ static void test_a_bug_pauses_and_names_the_nodes(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_job_on_the_same_node_is_no_second_node(void **state)
+static void test_a_job_on_the_same_node_is_no_second_node(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     start_job(&rig, BAD, "n1", 1);
@@ -228,9 +221,8 @@ static void test_a_job_on_the_same_node_is_no_second_node(void **state)
     rig_fini(&rig);
 }
 
-static void test_limits_and_interruptions_say_nothing(void **state)
+static void test_limits_and_interruptions_say_nothing(void **)
 {
-    UNUSED(state);
     static const enum attempt_end ends[] = { END_OOM, END_PREEMPTED, END_TIMEOUT,
                                              END_CANCELLED };
     struct rig rig;
@@ -293,17 +285,15 @@ static void check_cluster(uint64_t jobs, uint32_t slots)
     rig_fini(&rig);
 }
 
-static void test_bad_points_and_a_faulty_node(void **state)
+static void test_bad_points_and_a_faulty_node(void **)
 {
-    UNUSED(state);
     check_cluster(4, 1);
     check_cluster(4, 4);
     check_cluster(12, 1);
 }
 
-static void test_a_probe_after_its_rest(void **state)
+static void test_a_probe_after_its_rest(void **)
 {
-    UNUSED(state);
     struct rig rig;
     quarantine(&rig);
     pass(&rig, PROBE_INTERVAL_MS - 1);
@@ -319,9 +309,8 @@ static void test_a_probe_after_its_rest(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_new_process_is_in_use_at_once(void **state)
+static void test_a_new_process_is_in_use_at_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     quarantine(&rig);
     rig_hello(&rig, BAD, "bad", 2, 1);
@@ -330,9 +319,8 @@ static void test_a_new_process_is_in_use_at_once(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_restart_keeps_it(void **state)
+static void test_a_restart_keeps_it(void **)
 {
-    UNUSED(state);
     struct rig rig;
     quarantine(&rig);
     rig.now_ms += PROBE_INTERVAL_MS / 2;
@@ -347,9 +335,8 @@ static void test_a_restart_keeps_it(void **state)
     rig_fini(&rig);
 }
 
-static void test_it_works_when_nobody_else_can(void **state)
+static void test_it_works_when_nobody_else_can(void **)
 {
-    UNUSED(state);
     struct rig rig;
     quarantine(&rig);
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = GOOD });
@@ -358,15 +345,15 @@ static void test_it_works_when_nobody_else_can(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_repeat_moves_past_a_trial_beyond_the_budget(void **state)
+static void test_a_repeat_moves_past_a_trial_beyond_the_budget(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, GOOD, "good", 1, 1);
-    rig_submit(&rig,
-               "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc}\n"
-               "space: {n: {int: [0, 9]}}\nbudget: {trials: 2}\nrepeats: 3\n");
+    rig_submit(
+        &rig,
+        "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: min}\n"
+        "space: {n: {int: [0, 9]}}\nbudget: {trials: 2}\nrepeats: 3\n");
     rig_hello(&rig, BAD, "bad", 1, 2);
     const struct trial *replaced = oldest(&rig, BAD)->trial;
     end(&rig, BAD, END_FAILED);  /* a new trial takes its share of the budget */
@@ -381,9 +368,8 @@ static void test_a_repeat_moves_past_a_trial_beyond_the_budget(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_faulty_node_idles_while_others_are_excluded(void **state)
+static void test_a_faulty_node_idles_while_others_are_excluded(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const uint64_t other = 3;
     quarantine(&rig);

@@ -69,9 +69,8 @@ static void assert_front(const struct rig *rig, const char *expected)
     assert_string_equal(strbuf_cstr(&text), expected);
 }
 
-static void the_front_outlives_a_restart(void **state)
+static void the_front_outlives_a_restart(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, TWO TRIALS);
     whole(&rig, 0, 0.5, 30); /* above the limit, but there is no other */
@@ -97,9 +96,8 @@ static void the_front_outlives_a_restart(void **state)
     rig_fini(&rig);
 }
 
-static void a_trial_needs_all_results(void **state)
+static void a_trial_needs_all_results(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD TRIALS "objective: {metric: err}\nconstraints: [sise < 20e3]\n");
     tell(&rig, 0, "err", 1);
@@ -127,9 +125,8 @@ static void edit(struct rig *rig, const char *text, enum err_code expected)
     }
 }
 
-static void an_edited_limit_judges_old_trials(void **state)
+static void an_edited_limit_judges_old_trials(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, TWO TRIALS);
     whole(&rig, 0, 0.1, 30);
@@ -152,9 +149,8 @@ static void an_edited_limit_judges_old_trials(void **state)
 }
 
 /* Before anything has results a mistake in a name can be mended. */
-static void a_misspelt_metric_can_be_edited(void **state)
+static void a_misspelt_metric_can_be_edited(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD TRIALS
           "objective: {metric: err}\nconstraints: [sise < 3]\nrun: {parallel: 1}\n");
@@ -189,9 +185,8 @@ static void assert_dropped(const struct rig *rig, size_t from, const char *expec
     assert_string_equal(strbuf_cstr(&text), expected);
 }
 
-static void the_front_keeps_its_files(void **state)
+static void the_front_keeps_its_files(void **)
 {
-    UNUSED(state);
     static const struct {
         double err, ms;
         const char *dropped;
@@ -211,9 +206,8 @@ static void the_front_keeps_its_files(void **state)
     rig_fini(&rig);
 }
 
-static void news_are_points_of_the_front(void **state)
+static void news_are_points_of_the_front(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, TWO TRIALS "notify: [{on: [best], command: 'true'}]\n");
     whole(&rig, 0, 0.1, 30); /* misses the limit */
@@ -251,9 +245,8 @@ points_of(void *ctx, const struct replay_ask *ask, struct replay_points *out)
     }
 }
 
-static void on_difference(void *ctx, const struct replay_difference *found)
+static void on_difference(void *, const struct replay_difference *found)
 {
-    UNUSED(ctx);
     fail_msg("trial %u: stored %s, derived %s", found->key.trial, found->stored,
              found->derived);
 }
@@ -279,9 +272,8 @@ static void check_replay(struct rig *rig, uint64_t stops)
     assert_int_equal(told.stops, stops);
 }
 
-static void what_may_reach_the_front_goes_on(void **state)
+static void what_may_reach_the_front_goes_on(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, TWO TRIALS "stop: {pruner: asha, min: 1, eta: 2}\n");
     for (uint32_t i = 0; i < 3; i++) { /* good, and slow */
@@ -311,9 +303,8 @@ static void what_may_reach_the_front_goes_on(void **state)
 }
 
 /* Whoever is best where the constraint holds is not stopped for those that miss it. */
-static void a_constraint_is_no_reason_to_stop(void **state)
+static void a_constraint_is_no_reason_to_stop(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD TRIALS "objective: {metric: err}\nconstraints: [kb < 100]\n"
                             "stop: {pruner: asha, min: 1, eta: 2}\n");

@@ -68,12 +68,11 @@ static void finished_sweep(struct rig *rig)
     rig_clear(rig);
 }
 
-static void test_a_finished_sweep_runs_them_again(void **state)
+static void test_a_finished_sweep_runs_them_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     finished_sweep(&rig);
-    retry(&rig, (struct steer_trials){ 0 });
+    retry(&rig, (struct steer_trials){});
     assert_int_equal(rig.reply_code, ERR_OK);
     assert_non_null(strstr(rig.reply, "\"state\":\"running\""));
     assert_non_null(strstr(rig.reply, "\"retried\":3,\"trials\":[0,2,3]"));
@@ -99,9 +98,8 @@ static void test_a_finished_sweep_runs_them_again(void **state)
     finish(&rig);
 }
 
-static void test_only_what_is_named(void **state)
+static void test_only_what_is_named(void **)
 {
-    UNUSED(state);
     struct rig rig;
     finished_sweep(&rig);
     struct trial_range ranges[] = { { 2, 3 }, { 3, 3 } };
@@ -111,9 +109,8 @@ static void test_only_what_is_named(void **state)
     finish(&rig);
 }
 
-static void test_filters(void **state)
+static void test_filters(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *where, *trials;
     } cases[] = {
@@ -139,9 +136,8 @@ static void test_filters(void **state)
     }
 }
 
-static void test_nothing_to_retry_changes_nothing(void **state)
+static void test_nothing_to_retry_changes_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     finished_sweep(&rig);
     size_t kept = rig.records.len;
@@ -152,9 +148,8 @@ static void test_nothing_to_retry_changes_nothing(void **state)
     finish(&rig);
 }
 
-static void test_refusals_name_the_trial_and_change_nothing(void **state)
+static void test_refusals_name_the_trial_and_change_nothing(void **)
 {
-    UNUSED(state);
     struct trial_range finished = { 1, 1 };
     struct trial_range across = { 0, 2 };
     struct trial_range beyond = { 6, 6 };
@@ -187,15 +182,15 @@ static void test_refusals_name_the_trial_and_change_nothing(void **state)
     }
 }
 
-static void test_a_parameter_hides_the_word(void **state)
+static void test_a_parameter_hides_the_word(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
-    rig_submit(&rig, "sweep: 1\nname: hid\ncommand: 'true {end}'\n"
-                     "objective: {metric: acc}\nspace:\n  end: {int: [0, 9]}\n"
-                     "budget: {trials: 2, failures: {first: 0, max: 100%}}\n");
+    rig_submit(&rig,
+               "sweep: 1\nname: hid\ncommand: 'true {end}'\n"
+               "objective: {metric: acc, goal: min}\nspace:\n  end: {int: [0, 9]}\n"
+               "budget: {trials: 2, failures: {first: 0, max: 100%}}\n");
     rig_ended(&rig, 1, key(0, 1), 1, END_FAILED);
     rig_ended(&rig, 1, key(1, 1), 1, END_FAILED);
     retry(&rig, (struct steer_trials){ .where = "end == 1", .dry_run = true });
@@ -203,9 +198,8 @@ static void test_a_parameter_hides_the_word(void **state)
     finish(&rig);
 }
 
-static void test_a_stopped_sweep_runs_what_it_cancelled(void **state)
+static void test_a_stopped_sweep_runs_what_it_cancelled(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -223,9 +217,8 @@ static void test_a_stopped_sweep_runs_what_it_cancelled(void **state)
     finish(&rig);
 }
 
-static void test_a_paused_sweep_stays_paused(void **state)
+static void test_a_paused_sweep_stays_paused(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -234,7 +227,7 @@ static void test_a_paused_sweep_stays_paused(void **state)
         rig_ended(&rig, 1, key(i, 1), 1, END_FAILED);
     }
     assert_int_equal(rig_summary(&rig, "last").state, SWEEP_PAUSED);
-    retry(&rig, (struct steer_trials){ 0 });
+    retry(&rig, (struct steer_trials){});
     assert_non_null(strstr(rig.reply, "\"state\":\"paused\""));
     assert_int_equal(count(&rig, TRIAL_FAILED), 0);
     rig_clear(&rig);
@@ -250,9 +243,8 @@ static void test_a_paused_sweep_stays_paused(void **state)
 }
 
 /* The limits of run.retry begin anew, and what fails again fails. */
-static void test_limits_begin_anew(void **state)
+static void test_limits_begin_anew(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -264,7 +256,7 @@ static void test_limits_begin_anew(void **state)
     assert_int_equal(count(&rig, TRIAL_FAILED), 1);
     rig_whole(&rig, 1, key(1, 1), "acc", 1);
     assert_int_equal(rig_summary(&rig, "last").state, SWEEP_FINISHED);
-    retry(&rig, (struct steer_trials){ 0 });
+    retry(&rig, (struct steer_trials){});
     rig_ended(&rig, 1, key(0, 3), 1, END_FAILED);
     assert_int_equal(count(&rig, TRIAL_RUNNING), 1);
     rig_ended(&rig, 1, key(0, 4), 1, END_FAILED);
@@ -274,16 +266,15 @@ static void test_limits_begin_anew(void **state)
 }
 
 /* A budget that is used up meanwhile ends the others, not the one that was retried. */
-static void test_a_used_up_budget_spares_the_retried(void **state)
+static void test_a_used_up_budget_spares_the_retried(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 3);
     rig_submit(&rig, HEAD "name: one\n"
                           "budget: {trials: 9, target: 5, failures: {first: 0}}\n");
     rig_ended(&rig, 1, key(0, 1), 1, END_FAILED);
-    retry(&rig, (struct steer_trials){ 0 });
+    retry(&rig, (struct steer_trials){});
     rig_clear(&rig);
     rig_whole(&rig, 1, key(1, 1), "acc", 6); /* the target */
     assert_int_equal(rig_summary(&rig, "last").state, SWEEP_RUNNING);

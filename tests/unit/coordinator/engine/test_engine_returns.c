@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "coordinator/engine/engine_state.h"
+#include "coordinator/engine/engine_sweep.h"
 #include "tests/lib/test.h"
 
 #define HEAD                                                                           \
@@ -57,9 +58,8 @@ static void begin_two(struct rig *rig)
     rig_started(rig, B, key(1, 1), 1);
 }
 
-static void test_the_first_one_back_leaves_the_others_a_lease(void **state)
+static void test_the_first_one_back_leaves_the_others_a_lease(void **)
 {
-    UNUSED(state);
     for (int returns = 0; returns < 2; returns++) {
         struct rig rig;
         begin_two(&rig);
@@ -77,9 +77,8 @@ static void test_the_first_one_back_leaves_the_others_a_lease(void **state)
     }
 }
 
-static void test_also_if_it_is_back_just_in_time(void **state)
+static void test_also_if_it_is_back_just_in_time(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin_two(&rig);
     rig_advance(&rig, RIG_LEASE_MS - 1000);
@@ -89,9 +88,8 @@ static void test_also_if_it_is_back_just_in_time(void **state)
     rig_fini(&rig);
 }
 
-static void test_no_trial_moves_to_an_agent_that_is_silent_too(void **state)
+static void test_no_trial_moves_to_an_agent_that_is_silent_too(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 1);
@@ -123,9 +121,8 @@ static void begin_copy(struct rig *rig, const char *sweep)
     rig_clear(rig);
 }
 
-static void test_the_attempt_that_is_ahead_continues(void **state)
+static void test_the_attempt_that_is_ahead_continues(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin_copy(&rig, ONE "run: {retry: {lost: 1}}\n");
     come_back(&rig, A_AGAIN, key(0, 1), 30);
@@ -144,9 +141,8 @@ static void test_the_attempt_that_is_ahead_continues(void **state)
     rig_fini(&rig);
 }
 
-static void test_otherwise_the_newer_one_does(void **state)
+static void test_otherwise_the_newer_one_does(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *sweep;
         uint64_t entries;
@@ -167,9 +163,8 @@ static void test_otherwise_the_newer_one_does(void **state)
     }
 }
 
-static void test_a_withdrawn_number_is_not_used_again(void **state)
+static void test_a_withdrawn_number_is_not_used_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin_copy(&rig, ONE);
     come_back(&rig, A_AGAIN, key(0, 1), 30);
@@ -183,9 +178,8 @@ static void test_a_withdrawn_number_is_not_used_again(void **state)
 
 /* ---- idle agents ---- */
 
-static void test_a_free_agent_gets_a_waiting_trial(void **state)
+static void test_a_free_agent_gets_a_waiting_trial(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, A, "a", 1, 1);
@@ -204,6 +198,36 @@ static void test_a_free_agent_gets_a_waiting_trial(void **state)
     rig_fini(&rig);
 }
 
+static void test_it_continues_after_the_patience_is_used_up(void **)
+{
+    struct rig rig;
+    begin_copy(&rig, HEAD "budget: {trials: 9, patience: 1}\n");
+    rig_hello(&rig, B_AGAIN, "c", 1, 1);
+    rig_whole(&rig, B_AGAIN, key(1, 1), "acc", 0.5);
+    rig_whole(&rig, B_AGAIN, key(2, 1), "acc", 0.25);
+    assert_true(sweep_is_over(rig.engine, trial_of(&rig, 0)->sweep, nullptr));
+    come_back(&rig, A_AGAIN, key(0, 1), 30);
+    assert_int_equal(rig.verdict.verdict, VERDICT_KEEP);
+    rig_fini(&rig);
+}
+
+static void test_it_continues_after_its_end_was_collected(void **)
+{
+    const uint64_t collector = 9;
+    struct rig rig;
+    begin_copy(&rig, ONE);
+    rig_step(&rig, (struct event){ .kind = EV_COLLECTING, .peer = collector });
+    rig_ended(&rig, collector, key(0, 1), 3, END_EXITED);
+    const struct held_attempt held = {
+        .key = key(0, 1), .ended = true, .is_intact = true, .next_seq = 4, .boot = 1
+    };
+    rig_hello_held(&rig, A_AGAIN, "a", 1, 1, &held, 1);
+    assert_int_equal(rig.verdict.acked_seq, 2);
+    rig_ended(&rig, A_AGAIN, key(0, 1), 3, END_EXITED);
+    assert_true(rig_summary(&rig, "s").best_value == 0.5);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -214,6 +238,8 @@ int main(void)
         TEST(test_otherwise_the_newer_one_does),
         TEST(test_a_withdrawn_number_is_not_used_again),
         TEST(test_a_free_agent_gets_a_waiting_trial),
+        TEST(test_it_continues_after_the_patience_is_used_up),
+        TEST(test_it_continues_after_its_end_was_collected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -59,9 +59,8 @@ static void begin(struct rig *rig, const char *big)
     assert_int_equal(slots_of(rig, 1), 8);
 }
 
-static void test_many_small_ones_do_not_starve_a_big_one(void **state)
+static void test_many_small_ones_do_not_starve_a_big_one(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, BIG);
     /* The others go on for a lease, then end one by one. */
@@ -80,9 +79,8 @@ static void test_many_small_ones_do_not_starve_a_big_one(void **state)
 }
 
 /* A sampler that learns is asked only when there is room: its queue is empty. */
-static void test_also_when_nothing_is_queued(void **state)
+static void test_also_when_nothing_is_queued(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, BIG "search: {sampler: learning}\n");
     assert_in_range(seconds_until_big_runs(&rig, "a", 100), RIG_LEASE_MS / 1000,
@@ -91,9 +89,8 @@ static void test_also_when_nothing_is_queued(void **state)
 }
 
 /* What does not stand in its way goes on: it waits for a device, others need none. */
-static void test_only_what_it_needs_is_kept(void **state)
+static void test_only_what_it_needs_is_kept(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 8);
@@ -116,9 +113,8 @@ static void test_only_what_it_needs_is_kept(void **state)
 }
 
 /* Nobody could ever run it, or nobody else wants anything: nothing is kept. */
-static void test_nothing_is_kept_in_vain(void **state)
+static void test_nothing_is_kept_in_vain(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD "name: huge\nrun: {resources: {cpus: 9}}\n");
     assert_int_equal(seconds_until_big_runs(&rig, "a", 60), 60);
@@ -133,9 +129,8 @@ static void test_nothing_is_kept_in_vain(void **state)
     rig_fini(&rig);
 }
 
-static void test_it_is_explained(void **state)
+static void test_it_is_explained(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, BIG);
     assert_int_equal(seconds_until_big_runs(&rig, "a", 5), 5);
@@ -159,9 +154,8 @@ static void test_it_is_explained(void **state)
 }
 
 /* It takes a whole agent that has the machines, and is alone there. */
-static void test_a_trial_of_several_machines(void **state)
+static void test_a_trial_of_several_machines(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     struct event hello = { .kind = EV_HELLO,
@@ -198,9 +192,8 @@ static void test_a_trial_of_several_machines(void **state)
     rig_fini(&rig);
 }
 
-static void test_fractions_spread_over_gpus(void **state)
+static void test_fractions_spread_over_gpus(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 8);
@@ -216,9 +209,8 @@ static void test_fractions_spread_over_gpus(void **state)
     rig_fini(&rig);
 }
 
-static void test_fractions_do_not_starve_whole_gpus(void **state)
+static void test_fractions_do_not_starve_whole_gpus(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 16);

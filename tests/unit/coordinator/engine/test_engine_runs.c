@@ -36,9 +36,8 @@ static void expect_best(const struct rig *rig, uint32_t trial, double value)
     assert_true(fabs(summary.best_value - (value)) <= 1e-12);
 }
 
-static void luck_does_not_win(void **state)
+static void luck_does_not_win(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD "repeats: 3\nbudget: {trials: 1}\n");
     rig_whole(&rig, 1, key(0, 1), "acc", 9); /* lucky */
@@ -52,9 +51,8 @@ static void luck_does_not_win(void **state)
     rig_fini(&rig);
 }
 
-static void poor_points_run_less(void **state)
+static void poor_points_run_less(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD "repeats: {max: 4, stop: clear}\nbudget: {trials: 2}\n");
     for (uint32_t run = 1; run <= 4; run++) {
@@ -67,9 +65,8 @@ static void poor_points_run_less(void **state)
     rig_fini(&rig);
 }
 
-static void fails_when_most_runs_fail(void **state)
+static void fails_when_most_runs_fail(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD "repeats: 4\nbudget: {trials: 2, failures: {first: 0}}\n");
     rig_whole(&rig, 1, key(0, 1), "acc", 9);
@@ -83,9 +80,8 @@ static void fails_when_most_runs_fail(void **state)
 }
 
 /* What ran stands; only what is missing runs when the user says so. */
-static void cut_short_is_cancelled(void **state)
+static void cut_short_is_cancelled(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD "repeats: 2\nbudget: {trials: 5}\n");
     rig_whole(&rig, 1, key(0, 1), "acc", 3);
@@ -96,9 +92,8 @@ static void cut_short_is_cancelled(void **state)
     rig_fini(&rig);
 }
 
-static void the_best_are_confirmed(void **state)
+static void the_best_are_confirmed(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, HEAD "budget: {trials: 3}\n");
     for (uint32_t trial = 0; trial < 3; trial++) {
@@ -148,9 +143,8 @@ static void edit(struct rig *rig, const char *text, enum err_code expected)
 
 #define SEEDS(list) HEAD "budget: {trials: 2}\nrepeats: {seeds: [" list "]}\n"
 
-static void more_seeds_add_runs(void **state)
+static void more_seeds_add_runs(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SEEDS("7"));
     rig_whole(&rig, 1, key(0, 1), "acc", 9);
@@ -171,9 +165,8 @@ static void more_seeds_add_runs(void **state)
     rig_fini(&rig);
 }
 
-static void removed_seeds_do_not_count(void **state)
+static void removed_seeds_do_not_count(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, SEEDS("7"));
     rig_whole(&rig, 1, key(0, 1), "acc", 9);
@@ -192,9 +185,8 @@ static void removed_seeds_do_not_count(void **state)
     rig_fini(&rig);
 }
 
-static void an_optuna_search_waits_for_its_script(void **state)
+static void an_optuna_search_waits_for_its_script(void **)
 {
-    UNUSED(state);
     static const char text[] = HEAD "budget: {trials: 50}\n# " OPTUNA_RUNNER "\n";
     struct rig rig;
     begin(&rig, text);

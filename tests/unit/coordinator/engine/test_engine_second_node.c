@@ -205,21 +205,18 @@ static void check_all(bool has_bug)
     assert_true(are_good);
 }
 
-static void test_every_point_gets_its_result(void **state)
+static void test_every_point_gets_its_result(void **)
 {
-    UNUSED(state);
     check_all(false);
 }
 
-static void test_a_bug_stops_the_sweep_soon(void **state)
+static void test_a_bug_stops_the_sweep_soon(void **)
 {
-    UNUSED(state);
     check_all(true);
 }
 
-static void test_on_a_busy_cluster(void **state)
+static void test_on_a_busy_cluster(void **)
 {
-    UNUSED(state);
     static const struct {
         struct scenario is;
         uint32_t results, failures_max, minutes_max;
@@ -249,9 +246,8 @@ static void test_on_a_busy_cluster(void **state)
     }
 }
 
-static void test_an_older_trial_does_not_clear_a_node(void **state)
+static void test_an_older_trial_does_not_clear_a_node(void **)
 {
-    UNUSED(state);
     for (uint32_t i = 0; i < 3 * 40; i++) {
         struct cluster c = { .is = { .jobs = 2 + i % 3,
                                      .slots = 1,
@@ -265,9 +261,8 @@ static void test_an_older_trial_does_not_clear_a_node(void **state)
     }
 }
 
-static void test_the_first_trials_are_awaited_before_a_pause(void **state)
+static void test_the_first_trials_are_awaited_before_a_pause(void **)
 {
-    UNUSED(state);
     struct cluster c = { .is = { .jobs = 2,
                                  .slots = 1,
                                  .ticks = 1,
@@ -279,9 +274,8 @@ static void test_the_first_trials_are_awaited_before_a_pause(void **state)
     rig_fini(&c.rig);
 }
 
-static void test_a_small_sweep_names_the_node(void **state)
+static void test_a_small_sweep_names_the_node(void **)
 {
-    UNUSED(state);
     for (uint32_t points = 1; points <= 2; points++) {
         struct cluster c = {
             .is = { .jobs = 1, .slots = 1, .ticks = 1, .points = points }

@@ -13,9 +13,8 @@
 #include "tests/lib/test.h"
 #include "tests/unit/coordinator/engine/stop_rig.h"
 
-static void a_poor_trial_is_stopped(void **state)
+static void a_poor_trial_is_stopped(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, min: 2, eta: 2}", 3);
     point(&rig, key(0, 1), 1, 0.1);
@@ -46,9 +45,8 @@ static void a_poor_trial_is_stopped(void **state)
 }
 
 /* Each step of a report is looked at with the curve as it was then. */
-static void steps_of_one_report_are_judged_in_turn(void **state)
+static void steps_of_one_report_are_judged_in_turn(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, min: 1, eta: 2}", 2);
     const double first[] = { 0.5, 0.6, 0.7, 0.8 };
@@ -64,14 +62,13 @@ static void steps_of_one_report_are_judged_in_turn(void **state)
 }
 
 /* An agent that sends some of its entries again in another report. */
-static void what_is_recorded_is_not_again(void **state)
+static void what_is_recorded_is_not_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, min: 1, eta: 2}", 1);
     const char *name = "acc";
-    const uint32_t names[3] = { 0 };
-    const int64_t times[3] = { 0 };
+    const uint32_t names[3] = {};
+    const int64_t times[3] = {};
     points(&rig, key(0, 1), "acc", 1, (const double[]){ 0.5, 0.6 }, 2);
     rig_step(&rig, (struct event){
                        .kind = EV_REPORT,
@@ -94,9 +91,8 @@ static void what_is_recorded_is_not_again(void **state)
     rig_fini(&rig);
 }
 
-static void a_restart_decides_alike(void **state)
+static void a_restart_decides_alike(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, min: 1, eta: 2}", 2);
     point(&rig, key(0, 1), 1, 0.5);
@@ -124,9 +120,8 @@ static void too_late_to_stop(struct rig *rig, double last, enum attempt_end end)
 }
 
 /* The agent says whether a signal went to the program. */
-static void who_had_ended_before_the_stop_is_finished(void **state)
+static void who_had_ended_before_the_stop_is_finished(void **)
 {
-    UNUSED(state);
     struct rig rig;
     too_late_to_stop(&rig, 0.45, END_EXITED);
     const struct trial *trial = engine_trial(rig.engine, key(1, 1));
@@ -165,9 +160,8 @@ static void pruned_after_its_peak(struct rig *rig, const char *read, const char 
     ended(rig, key(1, 1), END_PRUNED);
 }
 
-static void the_best_value_outlives_the_stop(void **state)
+static void the_best_value_outlives_the_stop(void **)
 {
-    UNUSED(state);
     static const char nine[] = "budget: {trials: 9}";
     struct rig rig;
     for (int restarts = 0; restarts < 2; restarts++) {
@@ -208,9 +202,8 @@ static void exclude_first(struct rig *rig, bool undo)
     assert_int_equal(rig->reply_code, ERR_OK);
 }
 
-static void an_excluded_trial_sets_no_bar(void **state)
+static void an_excluded_trial_sets_no_bar(void **)
 {
-    UNUSED(state);
     static const char *const rules[] = { "{pruner: asha, min: 1, eta: 2}",
                                          "{pruner: median, startup_trials: 1}" };
     for (size_t i = 0; i < 2 * ARRAY_LEN(rules); i++) {
@@ -233,9 +226,8 @@ static void an_excluded_trial_sets_no_bar(void **state)
     }
 }
 
-static void a_diverged_trial_is_stopped_at_once(void **state)
+static void a_diverged_trial_is_stopped_at_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: median}", 1);
     point(&rig, key(0, 1), 1, (double)NAN);
@@ -247,9 +239,8 @@ static void a_diverged_trial_is_stopped_at_once(void **state)
     rig_fini(&rig);
 }
 
-static void another_metric_may_decide(void **state)
+static void another_metric_may_decide(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, eta: 2, metric: loss, goal: min}", 2);
     points(&rig, key(0, 1), "loss", 1, (const double[]){ 0.5 }, 1);
@@ -263,9 +254,8 @@ static void another_metric_may_decide(void **state)
 }
 
 /* What was said late or twice decides nothing. */
-static void late_and_repeated_steps_decide_nothing(void **state)
+static void late_and_repeated_steps_decide_nothing(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, min: 2, eta: 2}", 2);
     point(&rig, key(0, 1), 2, 0.5);
@@ -279,9 +269,8 @@ static void late_and_repeated_steps_decide_nothing(void **state)
 
 /* Two epochs of three steps each: rung 1 of asha is at step 4, which is in the second.
  */
-static void steps_that_begin_anew_go_on(void **state)
+static void steps_that_begin_anew_go_on(void **)
 {
-    UNUSED(state);
     for (int restarts = 0; restarts < 2; restarts++) {
         struct rig rig;
         begin(&rig, "{pruner: asha, min: 1, eta: 4}", 2);
@@ -307,9 +296,8 @@ static void steps_that_begin_anew_go_on(void **state)
     }
 }
 
-static void a_new_attempt_begins_its_curve_anew(void **state)
+static void a_new_attempt_begins_its_curve_anew(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: patience, patience: 1}", 1);
     point(&rig, key(0, 1), 1, 0.9);
@@ -323,26 +311,22 @@ static void a_new_attempt_begins_its_curve_anew(void **state)
     rig_fini(&rig);
 }
 
-static void patience_needs_an_improvement(void **state)
+static void patience_needs_an_improvement(void **)
 {
-    UNUSED(state);
     static const struct {
-        uint32_t rules;
         const char *stop;
         double gain;
         size_t stops;
     } cases[] = {
-        { 7, "{pruner: patience, patience: 1}", 0, 1 },
-        { 7, "{pruner: patience, patience: 1}", 0.125, 0 },
-        { 7, "{pruner: patience, patience: 1, min_delta: 0.25}", 0.125, 1 },
-        { 7, "{pruner: patience, patience: 1, min_delta: 0.2}", 0.125, 0 },
-        { 6, "{pruner: patience, patience: 1}", 0, 0 },
-        { 7, "{pruner: patience, patience: 1} # " OPTUNA_RUNNER, 0, 0 },
+        { "{pruner: patience, patience: 1}", 0, 1 },
+        { "{pruner: patience, patience: 1}", 0.125, 0 },
+        { "{pruner: patience, patience: 1, min_delta: 0.25}", 0.125, 1 },
+        { "{pruner: patience, patience: 1, min_delta: 0.2}", 0.125, 0 },
+        { "{pruner: patience, patience: 1} # " OPTUNA_RUNNER, 0, 0 },
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct rig rig;
         begin(&rig, cases[i].stop, 1);
-        engine_trial(rig.engine, key(0, 1))->sweep->rules = cases[i].rules;
         for (int step = 0; step < 3; step++) {
             point(&rig, key(0, 1), step, 0.5 + cases[i].gain * step);
         }
@@ -352,9 +336,8 @@ static void patience_needs_an_improvement(void **state)
 }
 
 /* A trial that turns out to be longer is stopped at its next report. */
-static void the_last_step_is_spared(void **state)
+static void the_last_step_is_spared(void **)
 {
-    UNUSED(state);
     static const char *const pruners[] = {
         "{pruner: asha, min: 3}",
         "{pruner: asha, min: 3, advisory: true}",
@@ -385,9 +368,8 @@ static void expect_stop(struct rig *rig, enum stop_reason reason)
     rig_clear(rig);
 }
 
-static void advice_follows_the_newest_point(void **state)
+static void advice_follows_the_newest_point(void **)
 {
-    UNUSED(state);
     struct rig rig;
     const struct held_attempt held = { .key = key(0, 1), .started = true, .boot = 1 };
     begin(&rig, "{pruner: threshold, lower: 0.5, advisory: true}", 1);
@@ -412,9 +394,8 @@ static void advice_follows_the_newest_point(void **state)
     rig_fini(&rig);
 }
 
-static void ignored_advice_keeps_later_rungs(void **state)
+static void ignored_advice_keeps_later_rungs(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, min: 1, eta: 3, advisory: true}", 3);
     points(&rig, key(0, 1), "acc", 1, (const double[]){ 0.5, 0.5, 0.5 }, 3);
@@ -431,9 +412,8 @@ static void ignored_advice_keeps_later_rungs(void **state)
     rig_fini(&rig);
 }
 
-static void a_retry_is_advised_again(void **state)
+static void a_retry_is_advised_again(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, min: 1, eta: 3, advisory: true}", 2);
     point(&rig, key(0, 1), 1, 0.5);
@@ -446,9 +426,8 @@ static void a_retry_is_advised_again(void **state)
     rig_fini(&rig);
 }
 
-static void an_advised_trial_can_be_cancelled(void **state)
+static void an_advised_trial_can_be_cancelled(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: threshold, lower: 0.5, advisory: true}", 1);
     point(&rig, key(0, 1), 1, 0.1);
@@ -461,9 +440,8 @@ static void an_advised_trial_can_be_cancelled(void **state)
     rig_fini(&rig);
 }
 
-static void shuffled_folds_get_advice(void **state)
+static void shuffled_folds_get_advice(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: wilcoxon, advisory: true}", 2);
     points(&rig, key(0, 1), "acc", 0, (const double[]){ 0.9, 0.9, 0.9, 0.9, 0.9 }, 5);
@@ -476,9 +454,8 @@ static void shuffled_folds_get_advice(void **state)
     rig_fini(&rig);
 }
 
-static void a_program_prunes_itself_without_a_pruner(void **state)
+static void a_program_prunes_itself_without_a_pruner(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: none}", 2);
     ended(&rig, key(0, 1), END_PRUNED);
@@ -493,9 +470,8 @@ static void a_program_prunes_itself_without_a_pruner(void **state)
 
 /* ---- the file ---- */
 
-static void rules_print_as_they_are_read(void **state)
+static void rules_print_as_they_are_read(void **)
 {
-    UNUSED(state);
     static const char *const texts[] = {
         "{pruner: any, metric: loss, goal: min, of: [{pruner: patience, patience: 2, "
         "min_delta: 0, then: {pruner: median, startup_trials: 5, warmup: 0, interval: "
@@ -519,9 +495,8 @@ static void rules_print_as_they_are_read(void **state)
     }
 }
 
-static void wrong_rules_are_refused(void **state)
+static void wrong_rules_are_refused(void **)
 {
-    UNUSED(state);
     static const char *const cases[][2] = {
         { "{}", "'stop.pruner' is missing" },
         { "{pruner: ahsa}", "did you mean 'asha'" },
@@ -569,9 +544,8 @@ static size_t at_rungs(const struct limits *limits)
     return limits->len - 1;
 }
 
-static void limits_go_with_assignments_and_are_pushed_now_and_then(void **state)
+static void limits_go_with_assignments_and_are_pushed_now_and_then(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, min: 2, eta: 2}", 2);
     rig_advance(&rig, 1000);
@@ -605,9 +579,8 @@ static void limits_go_with_assignments_and_are_pushed_now_and_then(void **state)
 }
 
 /* Rules that compare with finished trials at each step say only what is never good. */
-static void rules_without_limits_tell_of_divergence(void **state)
+static void rules_without_limits_tell_of_divergence(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: median}", 2);
     point(&rig, key(0, 1), 2, 0.5);
@@ -618,9 +591,8 @@ static void rules_without_limits_tell_of_divergence(void **state)
 }
 
 /* The sweep's rule was taken away: agents hear that nothing is demanded any more. */
-static void an_edit_takes_limits_back(void **state)
+static void an_edit_takes_limits_back(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: threshold, lower: 0.2}", 1);
     rig_advance(&rig, 1000);
@@ -642,7 +614,7 @@ static void an_edit_takes_limits_back(void **state)
 static void judged(struct rig *rig, uint32_t trial, double value, const char *rule)
 {
     const char *name = "acc";
-    const uint32_t names[1] = { 0 };
+    const uint32_t names[1] = {};
     const int64_t step = 2;
     rig_step(rig, (struct event){
                       .kind = EV_REPORT,
@@ -669,9 +641,8 @@ static void judged(struct rig *rig, uint32_t trial, double value, const char *ru
                                           .threshold = 0.45 } } });
 }
 
-static void what_agents_decided_is_recorded_as_it_was(void **state)
+static void what_agents_decided_is_recorded_as_it_was(void **)
 {
-    UNUSED(state);
     struct rig rig;
     begin(&rig, "{pruner: asha, min: 2, eta: 2}", 3);
     point(&rig, key(0, 1), 2, 0.5);
@@ -693,9 +664,8 @@ static void what_agents_decided_is_recorded_as_it_was(void **state)
 }
 
 /* Six digits, unless two values that differ would then look the same. */
-static void verdicts_are_short(void **state)
+static void verdicts_are_short(void **)
 {
-    UNUSED(state);
     static const struct {
         double value, threshold;
         const char *expected;

@@ -29,9 +29,8 @@ static const struct record *last_of(const struct rig *rig, enum record_kind kind
     return rig->records.ptr[end - 1];
 }
 
-static void test_a_reproduction_has_the_trials_point(void **state)
+static void test_a_reproduction_has_the_trials_point(void **)
 {
-    UNUSED(state);
     CLEANUP(rig_fini) struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, FILE_FOR("loss"));
@@ -50,9 +49,8 @@ static void test_a_reproduction_has_the_trials_point(void **state)
     assert_int_equal(rig_summary(&rig, new_id.hex).state, SWEEP_FINISHED);
 }
 
-static void test_a_trial_that_has_not_run_is_not_reproduced(void **state)
+static void test_a_trial_that_has_not_run_is_not_reproduced(void **)
 {
-    UNUSED(state);
     CLEANUP(rig_fini) struct rig rig;
     rig_init(&rig);
     const char *points = "[{\"n\": 7}]";
@@ -66,9 +64,8 @@ static void test_a_trial_that_has_not_run_is_not_reproduced(void **state)
     assert_int_equal(rig_records(&rig, REC_SWEEP_CREATED), 1);
 }
 
-static void test_another_objective_replaces_a_sweep_without_results(void **state)
+static void test_another_objective_replaces_a_sweep_without_results(void **)
 {
-    UNUSED(state);
     for (int has_result = 0; has_result <= 1; has_result++) {
         CLEANUP(rig_fini) struct rig rig;
         rig_init(&rig);

@@ -46,9 +46,8 @@ static void cannot(struct rig *rig, uint64_t peer, uint32_t trial, enum attempt_
     rig_step(rig, event);
 }
 
-static void test_the_sweep_pauses_at_once(void **state)
+static void test_the_sweep_pauses_at_once(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, BAD, "bad", 1, 3);
@@ -74,9 +73,8 @@ static void test_the_sweep_pauses_at_once(void **state)
     rig_fini(&rig);
 }
 
-static void test_others_go_on_without_the_agent(void **state)
+static void test_others_go_on_without_the_agent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, BAD, "bad", 1, 1);
@@ -104,9 +102,8 @@ static void test_others_go_on_without_the_agent(void **state)
 }
 
 /* … or when it was started anew, or when nobody else is there. */
-static void test_it_is_tried_where_there_is_hope(void **state)
+static void test_it_is_tried_where_there_is_hope(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, BAD, "bad", 1, 1);
@@ -118,9 +115,8 @@ static void test_it_is_tried_where_there_is_hope(void **state)
     rig_fini(&rig);
 }
 
-static void test_it_pauses_when_the_last_one_cannot_either(void **state)
+static void test_it_pauses_when_the_last_one_cannot_either(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, BAD, "bad", 1, 1);
@@ -152,9 +148,8 @@ static uint64_t fill_disk(struct rig *rig)
     return event.peer;
 }
 
-static void test_only_a_second_full_disk_is_the_trials_fault(void **state)
+static void test_only_a_second_full_disk_is_the_trials_fault(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     for (uint64_t peer = BAD; peer <= GOOD; peer++) {

@@ -20,9 +20,8 @@ static struct attempt_key key(uint32_t sweep, uint32_t trial, uint32_t attempt)
     return (struct attempt_key){ sweep, trial, attempt };
 }
 
-static void test_no_agent(void **state)
+static void test_no_agent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP);
@@ -35,9 +34,8 @@ static void test_no_agent(void **state)
     rig_fini(&rig);
 }
 
-static void test_agents_that_leave(void **state)
+static void test_agents_that_leave(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -54,9 +52,8 @@ static void test_agents_that_leave(void **state)
     rig_fini(&rig);
 }
 
-static void test_paused_by_a_user(void **state)
+static void test_paused_by_a_user(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -68,9 +65,8 @@ static void test_paused_by_a_user(void **state)
     rig_fini(&rig);
 }
 
-static void test_paused_by_itself(void **state)
+static void test_paused_by_itself(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -89,9 +85,8 @@ static void test_paused_by_itself(void **state)
 }
 
 /* Commands name a sweep so that they mean it: an older one of a name by its id. */
-static void test_an_older_sweep_of_the_name(void **state)
+static void test_an_older_sweep_of_the_name(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP);
@@ -110,9 +105,8 @@ static void test_an_older_sweep_of_the_name(void **state)
     rig_fini(&rig);
 }
 
-static void test_over(void **state)
+static void test_over(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -136,9 +130,8 @@ static void test_over(void **state)
     rig_fini(&rig);
 }
 
-static void test_retried_after_the_end(void **state)
+static void test_retried_after_the_end(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -169,27 +162,21 @@ static struct engine *replayed(const struct rig *rig,
         .lease_ms = RIG_LEASE_MS, .samplers = all, .home_id = "", .next_run_key = 1
     };
     struct engine *engine = engine_create(&config);
-    struct err err = { 0 };
+    struct err err = {};
     for (size_t i = 0; i < rig->records.len; i++) {
         assert_ok(engine_replay(engine, rig->records.ptr[i], &err), &err);
     }
     return engine;
 }
 
-static enum err_code never(const struct suggest_request *request,
-                           double *x_out,
-                           uint64_t *cursor_out,
-                           struct err *err)
+static enum err_code
+never(const struct suggest_request *, double *, uint64_t *, struct err *err)
 {
-    UNUSED(request);
-    UNUSED(x_out);
-    UNUSED(cursor_out);
     return err_set(err, ERR_INTERNAL, "an engine that is only asked suggests nothing");
 }
 
-static void test_no_coordinator(void **state)
+static void test_no_coordinator(void **)
 {
-    UNUSED(state);
     static const struct sampler_ops sampler = { .name = "random",
                                                 .summary = "none",
                                                 .suggest = never };
@@ -219,9 +206,8 @@ static void test_no_coordinator(void **state)
     rig_fini(&rig);
 }
 
-static void test_paused_without_coordinator(void **state)
+static void test_paused_without_coordinator(void **)
 {
-    UNUSED(state);
     static const struct sampler_ops sampler = { .name = "random",
                                                 .summary = "none",
                                                 .suggest = never };
@@ -241,9 +227,8 @@ static void test_paused_without_coordinator(void **state)
     rig_fini(&rig);
 }
 
-static void test_ask_tell(void **state)
+static void test_ask_tell(void **)
 {
-    UNUSED(state);
     static const char text[] =
         "sweep: 1\nname: s\nobjective: {metric: acc, goal: max}\n"
         "space:\n  n: {int: [0, 100]}\n";
@@ -273,9 +258,8 @@ static void test_ask_tell(void **state)
     rig_fini(&rig);
 }
 
-static void test_disk_full(void **state)
+static void test_disk_full(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -286,9 +270,8 @@ static void test_disk_full(void **state)
     rig_fini(&rig);
 }
 
-static void test_shutting_down(void **state)
+static void test_shutting_down(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -299,9 +282,8 @@ static void test_shutting_down(void **state)
     rig_fini(&rig);
 }
 
-static void test_resources_nobody_has(void **state)
+static void test_resources_nobody_has(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *resources, *text, *change;
     } cases[] = {
@@ -333,9 +315,8 @@ static void test_resources_nobody_has(void **state)
     }
 }
 
-static void test_resources_not_at_one_agent(void **state)
+static void test_resources_not_at_one_agent(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -354,9 +335,8 @@ static void test_resources_not_at_one_agent(void **state)
     rig_fini(&rig);
 }
 
-static void test_parallel(void **state)
+static void test_parallel(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 4);
@@ -370,9 +350,8 @@ static void test_parallel(void **state)
     rig_fini(&rig);
 }
 
-static void test_agents_full(void **state)
+static void test_agents_full(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -396,9 +375,8 @@ static void test_agents_full(void **state)
     rig_fini(&rig);
 }
 
-static void test_slots_without_resources(void **state)
+static void test_slots_without_resources(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 8);
@@ -411,9 +389,8 @@ static void test_slots_without_resources(void **state)
     rig_fini(&rig);
 }
 
-static void test_another_sweep_is_next(void **state)
+static void test_another_sweep_is_next(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -426,9 +403,8 @@ static void test_another_sweep_is_next(void **state)
     rig_fini(&rig);
 }
 
-static void test_suspect(void **state)
+static void test_suspect(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -454,9 +430,8 @@ static void test_suspect(void **state)
     rig_fini(&rig);
 }
 
-static void test_waits_for_the_sampler(void **state)
+static void test_waits_for_the_sampler(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig.auto_suggest = false;
@@ -467,9 +442,8 @@ static void test_waits_for_the_sampler(void **state)
     rig_fini(&rig);
 }
 
-static void test_the_last_ones_run(void **state)
+static void test_the_last_ones_run(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 4);
@@ -480,9 +454,8 @@ static void test_the_last_ones_run(void **state)
 }
 
 /* Room that no suggestion fills yet. */
-static void test_working(void **state)
+static void test_working(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -494,9 +467,8 @@ static void test_working(void **state)
     rig_fini(&rig);
 }
 
-static void test_phases_of_an_attempt(void **state)
+static void test_phases_of_an_attempt(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -513,9 +485,8 @@ static void test_phases_of_an_attempt(void **state)
     rig_fini(&rig);
 }
 
-static void test_repeating(void **state)
+static void test_repeating(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -525,9 +496,8 @@ static void test_repeating(void **state)
     rig_fini(&rig);
 }
 
-static void test_retries_are_counted(void **state)
+static void test_retries_are_counted(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -556,14 +526,13 @@ static void test_retries_are_counted(void **state)
     rig_fini(&rig);
 }
 
-static void test_wrong_refs(void **state)
+static void test_wrong_refs(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_submit(&rig, SWEEP);
     struct explanation found;
-    struct err err = { 0 };
+    struct err err = {};
     uint32_t trial = 0;
     assert_code(engine_explain(rig.engine, NULL, "none", NULL, &found, &err),
                 ERR_NOTFOUND);

@@ -75,9 +75,8 @@ static uint32_t running_at(const struct rig *rig, const char *id)
 
 /* ---- edited sweeps ---- */
 
-static void test_resources_of_the_newest_file(void **state)
+static void test_resources_of_the_newest_file(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -97,9 +96,8 @@ static void test_resources_of_the_newest_file(void **state)
 
 /* A trial of an old layout keeps the old file; nothing is given out before the head of
  * the queue, which needs more. */
-static void test_behind_a_head_that_nobody_can_run(void **state)
+static void test_behind_a_head_that_nobody_can_run(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -129,9 +127,8 @@ static void test_behind_a_head_that_nobody_can_run(void **state)
 }
 
 /* An edit does not change what trials of an older layout need. */
-static void test_old_needs_are_not_edited_away(void **state)
+static void test_old_needs_are_not_edited_away(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -150,9 +147,8 @@ static void test_old_needs_are_not_edited_away(void **state)
     rig_fini(&rig);
 }
 
-static void test_queued_beyond_a_lowered_budget(void **state)
+static void test_queued_beyond_a_lowered_budget(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 2);
@@ -170,9 +166,8 @@ static void test_queued_beyond_a_lowered_budget(void **state)
     rig_fini(&rig);
 }
 
-static void test_outside_an_edited_space(void **state)
+static void test_outside_an_edited_space(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -190,9 +185,8 @@ static void test_outside_an_edited_space(void **state)
     rig_fini(&rig);
 }
 
-static void test_ends_that_an_edit_can_change(void **state)
+static void test_ends_that_an_edit_can_change(void **)
 {
-    UNUSED(state);
     static const struct {
         enum attempt_end end;
         const char *file, *text, *change;
@@ -216,9 +210,8 @@ static void test_ends_that_an_edit_can_change(void **state)
     }
 }
 
-static void test_what_lets_an_ended_sweep_go_on(void **state)
+static void test_what_lets_an_ended_sweep_go_on(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -252,9 +245,8 @@ static void begins(struct rig *rig, uint64_t peer, struct attempt_key key, bool 
              (struct event){ .kind = EV_REPORT, .peer = peer, .as.report = report });
 }
 
-static void test_checkpoints(void **state)
+static void test_checkpoints(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
@@ -317,9 +309,8 @@ static void set_aside(struct rig *rig)
     }
 }
 
-static void test_agents_set_aside(void **state)
+static void test_agents_set_aside(void **)
 {
-    UNUSED(state);
     struct rig rig;
     set_aside(&rig);
     struct explanation found;
@@ -343,9 +334,8 @@ static void test_agents_set_aside(void **state)
     rig_fini(&rig);
 }
 
-static void test_agents_that_cannot_prepare_it(void **state)
+static void test_agents_that_cannot_prepare_it(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "bad", 1, 1);
@@ -366,9 +356,8 @@ static void test_agents_that_cannot_prepare_it(void **state)
     rig_fini(&rig);
 }
 
-static void test_excluded_by_a_line(void **state)
+static void test_excluded_by_a_line(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "bad", 1, 1);
@@ -391,9 +380,8 @@ static void test_excluded_by_a_line(void **state)
     rig_fini(&rig);
 }
 
-static void test_evidence_survives_a_restart(void **state)
+static void test_evidence_survives_a_restart(void **)
 {
-    UNUSED(state);
     struct rig rig;
     set_aside(&rig);
     rig_restart(&rig);
@@ -413,9 +401,8 @@ static void test_evidence_survives_a_restart(void **state)
 
 /* ---- what a user asked for ---- */
 
-static void test_retried_by_a_user(void **state)
+static void test_retried_by_a_user(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);

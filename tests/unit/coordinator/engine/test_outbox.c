@@ -22,15 +22,14 @@ static struct effect send_after(uint64_t peer, bool after_commit)
 
 static void add(struct outbox *outbox, struct effect effect)
 {
-    struct effects effects = { 0 };
+    struct effects effects = {};
     vec_push(&effects.list, effect);
     outbox_add(outbox, &effects);
     effects_fini(&effects);
 }
 
-static void test_waits_for_its_commit(void **state)
+static void test_waits_for_its_commit(void **)
 {
-    UNUSED(state);
     struct outbox *outbox = outbox_create();
     struct effect effect;
     struct record *const *records = NULL;
@@ -63,9 +62,8 @@ static void test_waits_for_its_commit(void **state)
 
 /* Random steps: an effect comes out only when all records before it are committed, in
  * order, and all do in the end. */
-static void test_random_order(void **state)
+static void test_random_order(void **)
 {
-    UNUSED(state);
     for (uint64_t seed = 0; seed < 200; seed++) {
         struct rng rng = rng_stream(seed, 0, STR_LIT("outbox"), RNG_TEST);
         struct outbox *outbox = outbox_create();
@@ -105,14 +103,13 @@ static void test_random_order(void **state)
 }
 
 /* A batch ends with a step, however many records that has. */
-static void test_whole_steps(void **state)
+static void test_whole_steps(void **)
 {
-    UNUSED(state);
     static const size_t steps[] = { 2, 2, 5, 1, 1, 1 };
     static const size_t batches[] = { 2, 2, 5, 3 };
     struct outbox *outbox = outbox_create();
     for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
-        struct effects effects = { 0 };
+        struct effects effects = {};
         for (size_t k = 0; k < steps[i]; k++) {
             vec_push(&effects.list, persist(1));
         }

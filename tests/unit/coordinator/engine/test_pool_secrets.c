@@ -71,9 +71,8 @@ static size_t serve_without_secrets(struct rig *rig)
     return jobs;
 }
 
-static void test_a_coordinator_keeps_its_variables(void **state)
+static void test_a_coordinator_keeps_its_variables(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     begin(&rig);
@@ -84,9 +83,8 @@ static void test_a_coordinator_keeps_its_variables(void **state)
     rig_fini(&rig);
 }
 
-static void test_a_commands_pool_stops_without_its_secret(void **state)
+static void test_a_commands_pool_stops_without_its_secret(void **)
 {
-    UNUSED(state);
     struct rig rig;
     rig_init(&rig);
     rig.engine->is_on_demand = true;

@@ -42,13 +42,6 @@ static const char grid_text[] = HEAD "space:\n"
                                      "forbid: [b == 2 and c > 0.5]\n"
                                      "search: {sampler: grid}\n";
 
-static const char shares_text[] = HEAD "space:\n"
-                                       "  a: {float: [0, 1], step: 0.1}\n"
-                                       "  b: {float: [0, 1], step: 0.1}\n"
-                                       "  c: {float: [0, 1], step: 0.1}\n"
-                                       "forbid: [a + b + c != 1]\n"
-                                       "search: {sampler: grid}\n";
-
 /* A difference that was told, copied. */
 struct told {
     enum replay_subject subject;
@@ -75,9 +68,12 @@ static void story_begin(struct story *story, const char *text)
     struct record sweep = { .kind = REC_SWEEP_CREATED,
                             .key.sweep = SWEEP_KEY,
                             .run_key = 1 };
-    sweep.as.sweep_created = (struct rec_sweep_created){
-        .run_id = sweep_id, .name = "t", .metric = "m", .text = text, .directory = "/"
-    };
+    sweep.as.sweep_created = (struct rec_sweep_created){ .run_id = sweep_id,
+                                                         .name = "t",
+                                                         .metric = "m",
+                                                         .text = text,
+                                                         .directory = "/",
+                                                         .rules = SWEEP_RULES };
     vec_push(&story->records, session);
     vec_push(&story->records, sweep);
 }
@@ -193,9 +189,8 @@ static void expect_told(const struct story *story,
     }
 }
 
-static void test_untouched(void **state)
+static void test_untouched(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, random_text, 60);
     assert_int_equal(story_check(&story), 0);
@@ -210,9 +205,8 @@ static void test_untouched(void **state)
 }
 
 /* Any one bit of any value, an inactive parameter's too, is one difference by name. */
-static void test_every_bit_of_points(void **state)
+static void test_every_bit_of_points(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, random_text, 12);
     const struct space *space = story.spec->space;
@@ -235,9 +229,8 @@ static void test_every_bit_of_points(void **state)
     story_end(&story);
 }
 
-static void test_values_in_words(void **state)
+static void test_values_in_words(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, random_text, 2);
     double *second = story.points.ptr[1];
@@ -257,28 +250,27 @@ static void test_values_in_words(void **state)
     story_end(&story);
 }
 
-/* 0.6 + 0.3 + 0.1 was not 1 before, and is not in sweeps that began then. */
-static void test_rules_of_its_beginning(void **state)
+/* Only a coordinator with today's rules makes the decisions of an older sweep count. */
+static void test_earlier_decisions_are_not_compared(void **)
 {
-    UNUSED(state);
-    for (uint32_t rules = 1; rules <= 2; rules++) {
-        struct story story;
-        story_begin(&story, shares_text);
-        story.spec->space->old_rules = rules < 2;
-        story.records.ptr[1].as.sweep_created.rules = rules;
-        while (story_add(&story)) {
-        }
-        assert_true(rules < 2 ? story.points.len < 66 : story.points.len == 66);
-        assert_int_equal(story_check(&story), 0);
-        story.records.ptr[1].as.sweep_created.rules = 3 - rules;
-        assert_true(story_check(&story) > 0);
-        story_end(&story);
-    }
+    struct story story;
+    story_begin(&story, grid_text);
+    story.records.ptr[1].as.sweep_created.rules = SWEEP_RULES - 1;
+    assert_true(story_add(&story) && story_add(&story));
+    const struct record upgrade = { .kind = REC_SESSION,
+                                    .as.session.rules = SWEEP_RULES };
+    vec_push(&story.records, upgrade);
+    assert_true(story_add(&story));
+    story.points.ptr[0][2] = 0.75;
+    assert_int_equal(story_check(&story), 0);
+    assert_int_equal(story.summary.derived, 1);
+    story.points.ptr[2][2] = 1.0;
+    assert_int_equal(story_check(&story), 1);
+    story_end(&story);
 }
 
-static void test_cursor(void **state)
+static void test_cursor(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, random_text, 6);
     story_trial(&story, 1)->as.trial_created.cursor = 4; /* an enqueued point */
@@ -298,9 +290,8 @@ static void test_cursor(void **state)
     story_end(&story);
 }
 
-static void test_one_too_many(void **state)
+static void test_one_too_many(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, grid_text, 1000);
     uint32_t len = (uint32_t)story.points.len;
@@ -314,9 +305,8 @@ static void test_one_too_many(void **state)
 }
 
 /* Which list a point came from is part of the decision. */
-static void test_origin(void **state)
+static void test_origin(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, random_text, 6);
     story_trial(&story, 0)->as.trial_created.enqueued = false;
@@ -325,9 +315,8 @@ static void test_origin(void **state)
     story_end(&story);
 }
 
-static void test_records_that_do_not_fit(void **state)
+static void test_records_that_do_not_fit(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, random_text, 6);
     story_trial(&story, 3)->key.trial = 9;
@@ -352,9 +341,8 @@ static void test_records_that_do_not_fit(void **state)
 }
 
 /* Other sweeps are not looked at, whatever their records say. */
-static void test_other_sweeps(void **state)
+static void test_other_sweeps(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, random_text, 4);
     struct record other = *story_trial(&story, 3);
@@ -371,9 +359,8 @@ static void test_other_sweeps(void **state)
     story_end(&story);
 }
 
-static void test_no_such_sweep(void **state)
+static void test_no_such_sweep(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, random_text, 4);
     story.records.ptr[1].as.sweep_created.run_id.hex[0] = 'f';
@@ -383,9 +370,8 @@ static void test_no_such_sweep(void **state)
     story_end(&story);
 }
 
-static void test_unreadable_sweep(void **state)
+static void test_unreadable_sweep(void **)
 {
-    UNUSED(state);
     struct story story;
     story_of(&story, random_text, 4);
     story.records.ptr[1].as.sweep_created.text = "sweep: 1\nname: [\n";
@@ -408,7 +394,7 @@ int main(void)
         TEST(test_records_that_do_not_fit),
         TEST(test_no_such_sweep),
         TEST(test_unreadable_sweep),
-        TEST(test_rules_of_its_beginning),
+        TEST(test_earlier_decisions_are_not_compared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

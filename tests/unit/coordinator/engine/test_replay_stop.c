@@ -47,8 +47,8 @@ static void report(struct rig *rig,
                    size_t len)
 {
     const char *name = "acc";
-    const uint32_t names[8] = { 0 };
-    const int64_t times[8] = { 0 };
+    const uint32_t names[8] = {};
+    const int64_t times[8] = {};
     struct attempt_key at = key(trial);
     rig_step(rig, (struct event){
                       .kind = EV_REPORT,
@@ -205,9 +205,8 @@ static void expect_told(const struct story *story,
 
 #define STOP_OF_2 "asha at rung 1, step 3, value 0.3, threshold 0.7, compared 2"
 
-static void what_is_untouched_agrees(void **state)
+static void what_is_untouched_agrees(void **)
 {
-    UNUSED(state);
     for (int beside = 0; beside < 2; beside++) {
         struct story story;
         tell(&story);
@@ -223,9 +222,8 @@ static void what_is_untouched_agrees(void **state)
 }
 
 /* Points that came after the decision, and only those, do not count for it. */
-static void late_points_do_not_count(void **state)
+static void late_points_do_not_count(void **)
 {
-    UNUSED(state);
     for (int beside = 0; beside < 2; beside++) {
         struct story story;
         begin(&story, "{pruner: patience, patience: 1}");
@@ -242,9 +240,8 @@ static void late_points_do_not_count(void **state)
     }
 }
 
-static void one_changed_number_is_one_difference(void **state)
+static void one_changed_number_is_one_difference(void **)
 {
-    UNUSED(state);
     struct story story;
     tell(&story);
     story.beside = true;
@@ -294,9 +291,8 @@ static void one_changed_number_is_one_difference(void **state)
     finish(&story);
 }
 
-static void a_removed_stop_is_missed(void **state)
+static void a_removed_stop_is_missed(void **)
 {
-    UNUSED(state);
     for (size_t n = 0; n < 2; n++) {
         struct story story;
         tell(&story);
@@ -317,9 +313,8 @@ static void a_removed_stop_is_missed(void **state)
 }
 
 /* A rule without rungs leaves no trace of what it let go on, but for the end. */
-static void an_end_without_its_stop_is_told(void **state)
+static void an_end_without_its_stop_is_told(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, "{pruner: threshold, lower: 0.5}");
     story.beside = true;
@@ -340,9 +335,8 @@ static void an_end_without_its_stop_is_told(void **state)
     finish(&story);
 }
 
-static void a_removed_rung_is_missed(void **state)
+static void a_removed_rung_is_missed(void **)
 {
-    UNUSED(state);
     struct story story;
     tell(&story);
     story.beside = true;
@@ -355,9 +349,8 @@ static void a_removed_rung_is_missed(void **state)
     finish(&story);
 }
 
-static void an_added_stop_is_told(void **state)
+static void an_added_stop_is_told(void **)
 {
-    UNUSED(state);
     struct story story;
     tell(&story);
     story.beside = true;
@@ -414,18 +407,16 @@ static size_t stopped_alone(double newest, double best)
     return differences;
 }
 
-static void what_an_agent_did_not_report_is_believed(void **state)
+static void what_an_agent_did_not_report_is_believed(void **)
 {
-    UNUSED(state);
     assert_int_equal(stopped_alone(0.1, 0.6), 0);
     assert_int_equal(stopped_alone((double)NAN, 0.6), 0);
     assert_int_equal(stopped_alone(0.7, 0.6), 1); /* it cannot be the best */
 }
 
 /* Trials that ignore advice, with seeded values and some steps out of order. */
-static void ignored_advice_agrees(void **state)
+static void ignored_advice_agrees(void **)
 {
-    UNUSED(state);
     static const char *const stops[] = {
         "{pruner: asha, eta: 2, advisory: true}",
         "{pruner: median, startup_trials: 1, interval: 2, advisory: true}",
@@ -455,9 +446,8 @@ static void ignored_advice_agrees(void **state)
     }
 }
 
-static void a_wrong_withdrawal_is_a_difference(void **state)
+static void a_wrong_withdrawal_is_a_difference(void **)
 {
-    UNUSED(state);
     struct story story;
     begin(&story, "{pruner: threshold, lower: 0.5, advisory: true}");
     report(&story.rig, 0, (const int64_t[]){ 1, 2, 3 },

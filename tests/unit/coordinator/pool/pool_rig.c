@@ -28,7 +28,7 @@ void pool_rig_fini(struct pool_rig *rig)
 
 static void apply(struct pool_rig *rig, const struct record *record, struct mono at)
 {
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(pools_apply(&rig->pools, record, at, &err), &err);
 }
 
@@ -37,7 +37,7 @@ void pool_rig_restart(struct pool_rig *rig)
     pools_fini(&rig->pools);
     pools_init(&rig->pools);
     for (size_t i = 0; i < rig->records.len; i++) {
-        apply(rig, rig->records.ptr[i], (struct mono){ 0 });
+        apply(rig, rig->records.ptr[i], (struct mono){});
     }
     rig->now_ms += 5000000;
 }
@@ -138,7 +138,7 @@ static void list_jobs(const struct pool_rig *rig, uint32_t *jobs, size_t *len)
 static void hear(struct pool_rig *rig, bool ok, bool limited, const char *text)
 {
     uint32_t jobs[64];
-    pool_changes changes = { 0 };
+    pool_changes changes = {};
     struct pool_answer answer = { .pool = rig->act.pool->key,
                                   .call = rig->act.kind,
                                   .jobs = jobs,

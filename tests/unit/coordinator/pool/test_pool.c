@@ -5,9 +5,8 @@
 #include "tests/lib/test.h"
 #include "tests/unit/coordinator/pool/pool_rig.h"
 
-static void test_jobs_come_for_trials_that_wait(void **state)
+static void test_jobs_come_for_trials_that_wait(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     assert_int_equal(pool_rig_next(&rig), NO_ACT);
@@ -28,9 +27,8 @@ static void test_jobs_come_for_trials_that_wait(void **state)
 }
 
 /* What is wrong with the first is wrong with all. */
-static void test_the_first_goes_alone(void **state)
+static void test_the_first_goes_alone(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, SLURM(", max_jobs: 4"), 0);
@@ -50,9 +48,8 @@ static void test_the_first_goes_alone(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_a_job_is_for_as_many_trials_as_it_has_slots(void **state)
+static void test_a_job_is_for_as_many_trials_as_it_has_slots(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, SLURM(", slots: 4"), 0);
@@ -68,9 +65,8 @@ static void test_a_job_is_for_as_many_trials_as_it_has_slots(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_steps_end_when_no_trial_fits(void **state)
+static void test_steps_end_when_no_trial_fits(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, "{kind: srun, max_jobs: 1}", 0);
@@ -82,9 +78,8 @@ static void test_steps_end_when_no_trial_fits(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_who_is_served(void **state)
+static void test_who_is_served(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, SLURM(""), 2);
@@ -99,9 +94,8 @@ static void test_who_is_served(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_refusals_back_off_and_stop(void **state)
+static void test_refusals_back_off_and_stop(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     uint32_t pool = pool_rig_add(&rig, SLURM(""), 0);
@@ -130,9 +124,8 @@ static void test_refusals_back_off_and_stop(void **state)
 }
 
 /* A user may have only so many jobs at once, whatever max_jobs says. */
-static void test_a_limit_of_the_site(void **state)
+static void test_a_limit_of_the_site(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     uint32_t pool = pool_rig_add(&rig, SLURM(""), 0);
@@ -157,9 +150,8 @@ static void test_a_limit_of_the_site(void **state)
 }
 
 /* Between two suggestions there may be a moment without trials. */
-static void test_jobs_that_nobody_needs_go_back(void **state)
+static void test_jobs_that_nobody_needs_go_back(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, SLURM(""), 0);
@@ -182,9 +174,8 @@ static void test_jobs_that_nobody_needs_go_back(void **state)
 
 /* Small trials and large ones: each gets its jobs, and nothing is asked for only to be
  * given back. */
-static void test_sweeps_that_need_different_jobs(void **state)
+static void test_sweeps_that_need_different_jobs(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, SLURM(""), 0);
@@ -205,9 +196,8 @@ static void test_sweeps_that_need_different_jobs(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_several_pools_share_the_trials(void **state)
+static void test_several_pools_share_the_trials(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     uint32_t a = pool_rig_add(&rig, "{kind: slurm, name: a, max_jobs: 3}", 0);
@@ -233,9 +223,8 @@ static void test_several_pools_share_the_trials(void **state)
 }
 
 /* After a restart all agents are away for a moment, with their trials. */
-static void test_agents_that_are_away_push_nobody_out(void **state)
+static void test_agents_that_are_away_push_nobody_out(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, SLURM(""), 0);
@@ -251,9 +240,8 @@ static void test_agents_that_are_away_push_nobody_out(void **state)
 }
 
 /* The disk is full for a while, or the coordinator is to be started anew. */
-static void test_what_waits_is_kept_while_nothing_may_begin(void **state)
+static void test_what_waits_is_kept_while_nothing_may_begin(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, SLURM(""), 0);
@@ -269,9 +257,8 @@ static void test_what_waits_is_kept_while_nothing_may_begin(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_never_more_than_max_jobs(void **state)
+static void test_never_more_than_max_jobs(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, SLURM(", max_jobs: 1"), 0);
@@ -287,9 +274,8 @@ static void test_never_more_than_max_jobs(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_a_pool_goes_when_its_jobs_have(void **state)
+static void test_a_pool_goes_when_its_jobs_have(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     uint32_t pool = pool_rig_add(&rig, SLURM(""), 0);
@@ -315,9 +301,8 @@ static void test_a_pool_goes_when_its_jobs_have(void **state)
 }
 
 /* `winnow run` waits for it. */
-static void test_a_refused_job_holds_up_nobody(void **state)
+static void test_a_refused_job_holds_up_nobody(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     uint32_t pool = pool_rig_add(&rig, SLURM(""), 0);
@@ -337,9 +322,8 @@ static void test_a_refused_job_holds_up_nobody(void **state)
 }
 
 /* `winnow rm` deletes what was recorded of the sweep, with the pool of its file. */
-static void test_a_deleted_pool_leaves_its_numbers(void **state)
+static void test_a_deleted_pool_leaves_its_numbers(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     uint32_t pool = pool_rig_add(&rig, SLURM(""), 1);

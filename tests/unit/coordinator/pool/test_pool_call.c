@@ -12,9 +12,8 @@
 
 #define HOME "0123456789abcdef0123456789abcdef"
 
-static void test_names(void **state)
+static void test_names(void **)
 {
-    UNUSED(state);
     char name[POOL_JOB_NAME_SIZE];
     pool_job_name(HOME, UINT32_MAX, name);
     assert_string_equal(name, "winnow-01234567-4294967295");
@@ -41,9 +40,8 @@ static bool has(const struct pool_call *call, const char *variable)
     return found == 1;
 }
 
-static void test_a_job_is_asked_for(void **state)
+static void test_a_job_is_asked_for(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig,
@@ -83,9 +81,8 @@ static void test_a_job_is_asked_for(void **state)
 }
 
 /* `look` is about all jobs, `back` about those that are to go and were not told. */
-static void test_jobs_are_named(void **state)
+static void test_jobs_are_named(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     uint32_t key = pool_rig_add(&rig, SLURM(", args: [--qos=x]"), 0);

@@ -20,9 +20,8 @@ static struct pool *begin(struct pool_rig *rig)
     return pool_rig_pool(rig, key);
 }
 
-static void test_silence_counts_from_the_end_of_an_outage(void **state)
+static void test_silence_counts_from_the_end_of_an_outage(void **)
 {
-    UNUSED(state);
     static const char *const during[] = { CUT_OFF, NULL };
     for (size_t i = 0; i < ARRAY_LEN(during); i++) {
         struct pool_rig rig;
@@ -38,9 +37,8 @@ static void test_silence_counts_from_the_end_of_an_outage(void **state)
     }
 }
 
-static void test_which_ends_need_another_job(void **state)
+static void test_which_ends_need_another_job(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *line;
         bool was_cancelled;
@@ -62,9 +60,8 @@ static void test_which_ends_need_another_job(void **state)
     }
 }
 
-static void test_a_delivery_is_asked_for_until_it_is_accepted(void **state)
+static void test_a_delivery_is_asked_for_until_it_is_accepted(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     struct pool *pool = begin(&rig);
     pool->unused = true;
@@ -77,9 +74,8 @@ static void test_a_delivery_is_asked_for_until_it_is_accepted(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_a_command_waits_only_so_long_for_a_host(void **state)
+static void test_a_command_waits_only_so_long_for_a_host(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     struct pool *pool = begin(&rig);
     struct mono lost = mono_from_ms(rig.now_ms);
@@ -93,9 +89,8 @@ static void test_a_command_waits_only_so_long_for_a_host(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_a_delivery_that_dies_before_it_connects(void **state)
+static void test_a_delivery_that_dies_before_it_connects(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
     pool_rig_look(&rig, ENDED("interrupted"));

@@ -14,9 +14,8 @@ static uint32_t begin(struct pool_rig *rig)
     return pool;
 }
 
-static void test_lines_of_a_look(void **state)
+static void test_lines_of_a_look(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
     uint32_t first = pool_rig_ask(&rig);
@@ -38,9 +37,8 @@ static void test_lines_of_a_look(void **state)
 }
 
 /* A job that changes its state may be missing from one list. */
-static void test_a_job_that_vanishes(void **state)
+static void test_a_job_that_vanishes(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     uint32_t pool = begin(&rig);
     uint32_t job = pool_rig_ask(&rig);
@@ -59,9 +57,8 @@ static void test_a_job_that_vanishes(void **state)
 }
 
 /* The agent knows better than the site's books. */
-static void test_an_agent_outlives_a_list(void **state)
+static void test_an_agent_outlives_a_list(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
     pool_rig_wait(&rig, 1);
@@ -79,9 +76,8 @@ static void test_an_agent_outlives_a_list(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_jobs_that_end_before_their_agent_speaks(void **state)
+static void test_jobs_that_end_before_their_agent_speaks(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     uint32_t pool = begin(&rig);
     for (unsigned i = 1; i <= POOL_FAILS_FIRST; i++) {
@@ -100,9 +96,8 @@ static void test_jobs_that_end_before_their_agent_speaks(void **state)
 }
 
 /* They would only be followed by more of their kind. */
-static void test_agents_that_get_nothing(void **state)
+static void test_agents_that_get_nothing(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     uint32_t pool = pool_rig_add(&rig, SLURM(", max_jobs: 1"), 0);
@@ -118,9 +113,8 @@ static void test_agents_that_get_nothing(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_idle_agents_that_are_not_to_blame(void **state)
+static void test_idle_agents_that_are_not_to_blame(void **)
 {
-    UNUSED(state);
     for (int has_outage = 0; has_outage <= 1; has_outage++) {
         struct pool_rig rig;
         pool_rig_init(&rig);
@@ -144,9 +138,8 @@ static void test_idle_agents_that_are_not_to_blame(void **state)
 }
 
 /* They did their work, and nobody was there to see it. */
-static void test_jobs_that_end_while_the_coordinator_is_away(void **state)
+static void test_jobs_that_end_while_the_coordinator_is_away(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     uint32_t pool = begin(&rig);
     for (int i = 0; i < 8; i++) {
@@ -165,9 +158,8 @@ static void test_jobs_that_end_while_the_coordinator_is_away(void **state)
 }
 
 /* A site under load takes a job and says that it did not. */
-static void test_a_refused_job_that_is_there(void **state)
+static void test_a_refused_job_that_is_there(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
     pool_rig_wait(&rig, 1);
@@ -183,9 +175,8 @@ static void test_a_refused_job_that_is_there(void **state)
 }
 
 /* Otherwise coordinators in short jobs would wait for it, one after the other. */
-static void test_a_refusal_survives_a_restart(void **state)
+static void test_a_refusal_survives_a_restart(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
     pool_rig_wait(&rig, 1);
@@ -199,9 +190,8 @@ static void test_a_refusal_survives_a_restart(void **state)
 }
 
 /* The coordinator was killed while it asked; the site was slow. */
-static void test_a_job_accepted_after_a_restart(void **state)
+static void test_a_job_accepted_after_a_restart(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
     pool_rig_wait(&rig, 1);
@@ -217,9 +207,8 @@ static void test_a_job_accepted_after_a_restart(void **state)
 }
 
 /* … and nobody needs it any more. */
-static void test_a_job_accepted_after_it_was_given_back(void **state)
+static void test_a_job_accepted_after_it_was_given_back(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
     assert_int_equal(pool_rig_next(&rig), POOL_ASK);
@@ -239,9 +228,8 @@ static void test_a_job_accepted_after_it_was_given_back(void **state)
 }
 
 /* … or it died before the site heard of it. */
-static void test_a_job_that_never_was(void **state)
+static void test_a_job_that_never_was(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     uint32_t pool = begin(&rig);
     pool_rig_wait(&rig, 1);
@@ -260,9 +248,8 @@ static void test_a_job_that_never_was(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_a_job_that_is_requeued(void **state)
+static void test_a_job_that_is_requeued(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
     pool_rig_wait(&rig, 1);
@@ -279,9 +266,8 @@ static void test_a_job_that_is_requeued(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_an_agent_that_connects_during_the_submission(void **state)
+static void test_an_agent_that_connects_during_the_submission(void **)
 {
-    UNUSED(state);
     for (int is_accepted = 0; is_accepted <= 1; is_accepted++) {
         struct pool_rig rig;
         uint32_t pool = begin(&rig);
@@ -296,9 +282,8 @@ static void test_an_agent_that_connects_during_the_submission(void **state)
     }
 }
 
-static void test_an_agent_that_connects_during_a_poll(void **state)
+static void test_an_agent_that_connects_during_a_poll(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
     uint32_t job = pool_rig_ask(&rig);
@@ -314,9 +299,8 @@ static void test_an_agent_that_connects_during_a_poll(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_a_submit_limit_is_waited_for(void **state)
+static void test_a_submit_limit_is_waited_for(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     uint32_t key = begin(&rig);
     const struct pool *pool = pool_rig_pool(&rig, key);
@@ -342,9 +326,8 @@ static void test_a_submit_limit_is_waited_for(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_max_waiting(void **state)
+static void test_max_waiting(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     pool_rig_init(&rig);
     pool_rig_add(&rig, SLURM(", max_waiting: 2"), 0);
@@ -384,9 +367,8 @@ static void check_jobs_that_started_unobserved(bool restart)
     pool_rig_fini(&rig);
 }
 
-static void test_jobs_that_start_while_the_coordinator_is_down(void **state)
+static void test_jobs_that_start_while_the_coordinator_is_down(void **)
 {
-    UNUSED(state);
     check_jobs_that_started_unobserved(true);
     check_jobs_that_started_unobserved(false); /* suspended */
 }
@@ -402,9 +384,8 @@ static void lose_the_only_agent(struct pool_rig *rig, const char *pool)
     pool_rig_agent(rig, 1, false, false);
 }
 
-static void test_a_job_whose_agent_is_lost_is_replaced(void **state)
+static void test_a_job_whose_agent_is_lost_is_replaced(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     lose_the_only_agent(&rig, SLURM(", max_jobs: 2"));
     int64_t since_ms = rig.now_ms;
@@ -422,9 +403,8 @@ static void test_a_job_whose_agent_is_lost_is_replaced(void **state)
 }
 
 /* Also the first job, before its agent has connected. */
-static void test_an_unreachable_host_holds_no_trial(void **state)
+static void test_an_unreachable_host_holds_no_trial(void **)
 {
-    UNUSED(state);
     static const char line[] = "winnow-0-1\truns\ta/1\tunreachable: a: timed out\n";
     struct pool_rig rig;
     pool_rig_init(&rig);
@@ -439,21 +419,19 @@ static void test_an_unreachable_host_holds_no_trial(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_answers_for_a_pool_that_is_gone(void **state)
+static void test_answers_for_a_pool_that_is_gone(void **)
 {
-    UNUSED(state);
     struct pool_rig rig;
     begin(&rig);
-    pool_changes changes = { 0 };
+    pool_changes changes = {};
     struct pool_answer answer = { .pool = 99, .call = POOL_LOOK, .text = "" };
     pools_handle_response(&rig.pools, &answer, mono_from_ms(1), &changes);
     assert_int_equal(changes.len, 0);
     pool_rig_fini(&rig);
 }
 
-static void test_a_surplus_job_stays_once_it_has_trials(void **state)
+static void test_a_surplus_job_stays_once_it_has_trials(void **)
 {
-    UNUSED(state);
     for (int has_trials = 0; has_trials < 2; has_trials++) {
         struct pool_rig rig;
         begin(&rig);

@@ -15,11 +15,11 @@
 static char *merge(const char *name, struct str base, const char *changes)
 {
     struct config_change list[CHANGES_MAX];
-    AUTO_CONFIG_FILE struct config_file file = { 0 };
+    AUTO_CONFIG_FILE struct config_file file = {};
     struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
     struct str rest = str_from(changes);
     struct str one;
-    struct err err = { 0 };
+    struct err err = {};
     size_t len = 0;
     for (; str_split_next(&rest, ';', &one); len++) {
         enum config_missing missing = one.ptr[0] == '+'   ? CONFIG_MISSING_ADDED
@@ -57,9 +57,8 @@ static void check(const char *name, const struct example *table, size_t len)
     }
 }
 
-static void test_values(void **state)
+static void test_values(void **)
 {
-    UNUSED(state);
     static const struct example table[] = {
         { "# é\na: 0.1  # lr\nb: yes\nc: ${a}\n", "a=1e-05",
           "# é\na: 1.0e-05  # lr\nb: yes\nc: ${a}\n" },
@@ -84,9 +83,8 @@ static void test_values(void **state)
     check("f.yaml", table, ARRAY_LEN(table));
 }
 
-static void test_anchors(void **state)
+static void test_anchors(void **)
 {
-    UNUSED(state);
     static const struct example table[] = {
         { "a: &a 1\nb: *a\n", "a=2", "a: &a 2\nb: *a\n" },
         { "a: &a 1\nb: *a\n", "b=2", "a: &a 1\nb: 2\n" },
@@ -101,9 +99,8 @@ static void test_anchors(void **state)
     check("f.yaml", table, ARRAY_LEN(table));
 }
 
-static void test_toml(void **state)
+static void test_toml(void **)
 {
-    UNUSED(state);
     static const struct example table[] = {
         { "a = 1 # c\n[t]\n  b='x'\n[u]\n[t.v]\nc.d = 1_000\n",
           "a=1e-05;t.b=\"y\";t.v.c.d=2",
@@ -126,9 +123,8 @@ static void test_toml(void **state)
     check("f.toml", table, ARRAY_LEN(table));
 }
 
-static void test_json(void **state)
+static void test_json(void **)
 {
-    UNUSED(state);
     static const struct example table[] = {
         { "{\n\t\"a\":NaN, // c\n\t\"\\u00e9\": {},\n}", "a=\"x\";+é.b=.inf;+c=1e-05",
           "{\n\t\"a\":\"x\", // c\n\t\"\\u00e9\": {\"b\": Infinity},\n\t\"c\": "
@@ -141,9 +137,8 @@ static void test_json(void **state)
     check("f.json", table, ARRAY_LEN(table));
 }
 
-static void test_errors(void **state)
+static void test_errors(void **)
 {
-    UNUSED(state);
     static const struct example table[] = {
         { "a: 1\n", "b=1", "f.yaml has no 'b'" },
         { "a: 1\na: 2\n", "a=1",
@@ -163,9 +158,8 @@ static void test_errors(void **state)
     check("f.yaml", table, ARRAY_LEN(table));
 }
 
-static void test_utf16(void **state)
+static void test_utf16(void **)
 {
-    UNUSED(state);
     static const char merged[] = "\xfe\xff\0a\0:\0 \0\"\xd8\x3d\xde\x00\0\"";
     AUTO_FREE char *got = merge("f.yaml", STR_LIT("\xfe\xff\0a\0:\0 \0x"), "a=\"😀\"");
     assert_memory_equal(got, merged, sizeof merged);
@@ -275,7 +269,7 @@ static void check_one_change(const struct yaml_node *before,
 static struct yaml_node *must_parse(const char *text)
 {
     struct yaml_node *root = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     if (yaml_parse_aliases(text, strlen(text), "f", &root, &err) != ERR_OK) {
         fail_msg("%s in\n%s", err.msg, text);
     }
@@ -312,9 +306,8 @@ static void check_random_file(struct writer *w)
     assert_true(yaml_equal(a, b));
 }
 
-static void test_random_files(void **state)
+static void test_random_files(void **)
 {
-    UNUSED(state);
     for (uint64_t seed = 0; seed < 600; seed++) {
         struct writer w = { .rng = rng_stream(seed, 0, STR_LIT("config"), RNG_SUGGEST),
                             .text = STRBUF_INIT(SIZE_MAX / 2),

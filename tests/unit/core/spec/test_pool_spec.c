@@ -15,7 +15,7 @@
 static struct pool_spec *must(const char *text)
 {
     struct pool_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(pool_spec_parse(text, "pool", &spec, &err), &err);
     return spec;
 }
@@ -28,9 +28,8 @@ static char *print(const struct pool_spec *spec)
 }
 
 /* What a text is with all defaults; printed and read again it is the same. */
-static void test_what_is_meant(void **state)
+static void test_what_is_meant(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text, *printed;
     } table[] = {
@@ -73,9 +72,8 @@ static void test_what_is_meant(void **state)
     }
 }
 
-static void test_what_is_wrong(void **state)
+static void test_what_is_wrong(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text, *says;
     } table[] = {
@@ -105,7 +103,7 @@ static void test_what_is_wrong(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         struct pool_spec *spec = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         if (pool_spec_parse(table[i].text, "pool", &spec, &err) == ERR_OK
             || strstr(err.msg, table[i].says) == NULL) {
             fail_msg("%s: %s", table[i].text, err.msg);
@@ -154,9 +152,8 @@ static char *any_pool(struct rng *rng)
     return strbuf_take(&text);
 }
 
-static void test_printed_pools_read_the_same(void **state)
+static void test_printed_pools_read_the_same(void **)
 {
-    UNUSED(state);
     for (uint64_t seed = 0; seed < 500; seed++) {
         struct rng rng = rng_stream(seed, 0, STR_LIT("pool"), RNG_TEST);
         AUTO_FREE char *text = any_pool(&rng);
@@ -174,9 +171,8 @@ static void test_printed_pools_read_the_same(void **state)
     }
 }
 
-static void test_many_hosts(void **state)
+static void test_many_hosts(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(1u << 20);
     strbuf_adds(&text, "{kind: ssh, hosts: [first");
     for (int i = 0; i < 400; i++) {
@@ -191,16 +187,15 @@ static void test_many_hosts(void **state)
     }
     strbuf_adds(&text, "last]}");
     struct pool_spec *none = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(pool_spec_parse(strbuf_cstr(&text), "pool", &none, &err), ERR_INVALID);
     assert_non_null(strstr(err.msg, "longer than 65536 bytes"));
 }
 
 /* ---- in a sweep's file ---- */
 
-static void test_pools_of_a_sweep(void **state)
+static void test_pools_of_a_sweep(void **)
 {
-    UNUSED(state);
     static const char *const lists[] = { "", "pools: slurm\n",
                                          "pools: [slurm, {kind: ssh, hosts: [a, b]}]\n",
                                          "pools:\n  - {kind: slurm, name: a}\n"
@@ -223,9 +218,8 @@ static void test_pools_of_a_sweep(void **state)
     }
 }
 
-static void test_wrong_pools_of_a_sweep(void **state)
+static void test_wrong_pools_of_a_sweep(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *pools, *says;
     } table[] = {
@@ -237,7 +231,7 @@ static void test_wrong_pools_of_a_sweep(void **state)
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         AUTO_FREE char *text = mem_printf(SWEEP "%s", table[i].pools);
         struct sweep_spec *spec = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         if (spec_rig_parse(text, NULL, &spec, &err) == ERR_OK
             || strstr(err.msg, table[i].says) == NULL) {
             fail_msg("%s: %s", table[i].pools, err.msg);
@@ -245,9 +239,8 @@ static void test_wrong_pools_of_a_sweep(void **state)
     }
 }
 
-static void test_a_port_is_no_number_of_jobs(void **state)
+static void test_a_port_is_no_number_of_jobs(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *hosts;
         uint32_t max_jobs;

@@ -26,14 +26,13 @@ static enum err_code parse(const char *keys, struct sweep_spec **out, struct err
 static struct sweep_spec *spec_of(const char *keys)
 {
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(parse(keys, &spec, &err), &err);
     return spec;
 }
 
-static void mistakes_are_named(void **state)
+static void mistakes_are_named(void **)
 {
-    UNUSED(state);
     static const char *const cases[][2] = {
         { SPACE_X SAVES "stop: {pruner: pbt, mutate: [x]}", "'every: 5, max: 100'" },
         { SPACE_X SAVES "stop: {pruner: pbt, every: 9, max: 10}", "at least 2 below" },
@@ -58,15 +57,14 @@ static void mistakes_are_named(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct sweep_spec *spec = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         assert_int_equal(parse(cases[i][0], &spec, &err), ERR_INVALID);
         assert_string_equal(strstr(err.msg, cases[i][1]) != NULL ? "" : err.msg, "");
     }
 }
 
-static void a_schedule_adds_rungs_and_is_printed(void **state)
+static void a_schedule_adds_rungs_and_is_printed(void **)
 {
-    UNUSED(state);
     AUTO_SWEEP_SPEC struct sweep_spec *spec =
         spec_of(SPACE_X SAVES PBT "population: 1, schedule: [{step: 7, params: {x: "
                                   "0.5}}, {step: 99, params: {x: 1}}]}");
@@ -99,9 +97,8 @@ static double share_of(const char *param, const char *options, double from, doub
     return count / COPIES;
 }
 
-static void values_move_within_their_ranges(void **state)
+static void values_move_within_their_ranges(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *param, *options;
         double from, to, share;
@@ -126,9 +123,8 @@ static void values_move_within_their_ranges(void **state)
     }
 }
 
-static void copies_obey_conditions(void **state)
+static void copies_obey_conditions(void **)
 {
-    UNUSED(state);
     AUTO_SWEEP_SPEC struct sweep_spec *spec = spec_of(
         "space: {a: {int: [1, 4]}, b: {float: [0, 1], when: a > 2}, c: {int: [1, 9]}}\n"
         "forbid: [a == 1]\n" SAVES PBT "mutate: [a]}");

@@ -9,9 +9,8 @@
 #define SWEEP     "sweep: 1\nname: s\ncommand: python t.py\n"
 #define WORDS_MAX 10
 
-static void test_commands(void **state)
+static void test_commands(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *words[WORDS_MAX];
         size_t target; /* 0: it does not apply */
@@ -54,7 +53,7 @@ static void test_commands(void **state)
         { { "winnow", "with-python", "pytest" }, 0, false },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        struct python_command python = { 0 };
+        struct python_command python = {};
         size_t len = 0;
         while (table[i].words[len] != NULL) {
             len++;
@@ -67,9 +66,8 @@ static void test_commands(void **state)
     }
 }
 
-static void test_key(void **state)
+static void test_key(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         bool preload;
@@ -79,7 +77,7 @@ static void test_key(void **state)
         { SWEEP "run: {preload: true}\n", true },
     };
     struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         spec = spec_rig_must(table[i].text, NULL);
         assert_int_equal(spec->run.preload, table[i].preload);

@@ -48,7 +48,7 @@ struct serving_request rig_request(uint64_t id, const char *head, const char *ro
 void rig_submit(struct rig *rig, uint64_t id, const char *rows)
 {
     struct serving_request request = rig_request(id, "", rows);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(serving_submit(rig->serving, rig->now, &request, &err), &err);
 }
 
@@ -122,7 +122,6 @@ static const char *step(struct rig *rig, struct serving_event *event)
     event->now = rig->now;
     event->verdict = rig->verdict;
     event->is_stray = rig->is_stray;
-    event->is_outdated = rig->is_outdated;
     serving_step(rig->serving, event);
     strbuf_reset(&rig->said);
     while (serving_next(rig->serving, &effect)) {

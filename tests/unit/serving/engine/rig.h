@@ -15,7 +15,7 @@ struct rig {
     struct strbuf said;
     /* Copied into every event. */
     enum batch_verdict verdict;
-    bool is_stray, is_outdated;
+    bool is_stray;
 };
 
 void rig_init(struct rig *rig, enum batching batching, bool is_table);

@@ -17,9 +17,8 @@ static bool agree(const char *a, const char *b)
     return responses_distance(&ranges, str_from(a), str_from(b), rows) <= 1;
 }
 
-static void test_responses(void **state)
+static void test_responses(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *a;
         const char *b;

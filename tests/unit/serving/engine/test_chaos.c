@@ -11,6 +11,7 @@
 
 #include "base/heap.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
@@ -127,7 +128,7 @@ static struct thing *
 frame_add(struct world *world, enum thing_kind kind, size_t worker, int64_t *last)
 {
     int64_t at = world->now.ns + (int64_t)rng_below(&world->rng, 2 * NS_PER_MS);
-    *last = at > *last ? at : *last;
+    *last = MAX_OF(at, *last);
     return thing_add(world, kind, worker, *last - world->now.ns);
 }
 
@@ -429,7 +430,7 @@ static void submit(struct world *world)
     uint64_t id = ++world->requests;
     struct sent *sent = &world->sent[id];
     struct strbuf text = STRBUF_INIT(1000);
-    struct err err = { 0 };
+    struct err err = {};
     uint64_t draw = rng_below(&world->rng, 1000);
     sent->manner = draw < 20 ? BAD : draw < 25 ? DEADLY : draw < 26 ? HANGING : GOOD;
     sent->rows = 1 + (uint32_t)rng_below(&world->rng, ROWS_MAX);
@@ -568,7 +569,7 @@ static void submit_next(struct world *world)
         return;
     }
     heap_remove(&world->things, node);
-    world->now.ns = node->key > world->now.ns ? node->key : world->now.ns;
+    world->now.ns = MAX_OF(node->key, world->now.ns);
     happen(world, container_of(node, struct thing, node));
 }
 
@@ -633,9 +634,8 @@ static void run(uint64_t seed, size_t *refused, size_t *late)
     world_fini(world);
 }
 
-static void test_chaos(void **state)
+static void test_chaos(void **)
 {
-    UNUSED(state);
     size_t refused = 0;
     size_t late = 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {

@@ -67,7 +67,7 @@ static void test_together(void **state)
 
 static void submit_with(struct rig *rig, uint64_t id, const char *head, bool alone)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *rows = mem_printf("%" PRIu64 "\n", id);
     struct serving_request request = rig_request(id, head, rows);
     request.alone = alone;
@@ -103,7 +103,7 @@ static void test_shares(void **state)
 static void test_dependent(void **state)
 {
     struct rig *rig = *state;
-    struct err err = { 0 };
+    struct err err = {};
     serve(rig, 1);
     rig_submit(rig, 10, "1\n");
     rig_submit(rig, 11, "2\n");
@@ -130,23 +130,6 @@ static void test_batching_off(void **state)
     rig_submit(rig, 11, "3\n");
     assert_said(rig_time(rig, 0), "work 1 #3 1,2; work 1 #4 3");
     assert_non_null(strstr(rig_done(rig, 1, 3, "+"), "refuse 10 ERR_TOOBIG"));
-}
-
-/* A released worker checks nothing, so it gets no batches, and some models not at all.
- */
-static void test_outdated(void **state)
-{
-    struct rig *rig = *state;
-    rig->is_outdated = true;
-    serve(rig, 1);
-    rig_submit(rig, 10, "1\n");
-    rig_submit(rig, 11, "2\n");
-    assert_said(rig_time(rig, 0), "work 1 #3 1; work 1 #4 2");
-    serving_add(rig->serving, 2, NULL);
-    serving_refuse_outdated(rig->serving, 2);
-    rig_hello(rig, 2, 2);
-    assert_non_null(strstr(rig_event(rig, 2, SERVING_EV_READY), "upgrade the agent"));
-    assert_said(rig_time(rig, 0), "");
 }
 
 static void test_stray_line(void **state)
@@ -359,7 +342,7 @@ static void test_forgotten(void **state)
 static void test_full(void **state)
 {
     struct rig *rig = *state;
-    struct err err = { 0 };
+    struct err err = {};
     for (uint64_t id = 0; id < 100; id++) {
         rig_submit(rig, id, "1\n");
     }
@@ -372,7 +355,7 @@ static void test_full(void **state)
 static void test_cut(void **state)
 {
     struct rig *rig = *state;
-    struct err err = { 0 };
+    struct err err = {};
     serve(rig, 2);
     rig_submit(rig, 10, "1234567890\n1234567891\n1234567892\n1234567893\n5\n");
     assert_said(rig_time(rig, 0), "work 1 #4 1234567890,1234567891,1234567892; "
@@ -464,17 +447,13 @@ int main(void)
 {
 #define ONE(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
     const struct CMUnitTest tests[] = {
-        ONE(test_together),      ONE(test_heads),
-        ONE(test_shares),        ONE(test_dependent),
-        ONE(test_crowd),         ONE(test_batching_off),
-        ONE(test_outdated),      ONE(test_stray_line),
-        ONE(test_finish),        ONE(test_bad_neighbour),
-        ONE(test_fatal_request), ONE(test_gone),
-        ONE(test_silent),        ONE(test_away),
-        ONE(test_hung),          ONE(test_time_limit),
-        ONE(test_forgotten),     ONE(test_full),
-        ONE(test_cut),           ONE(test_large_response),
-        ONE(test_take_over),     ONE(test_fewer_take_over),
+        ONE(test_together),       ONE(test_heads),     ONE(test_shares),
+        ONE(test_dependent),      ONE(test_crowd),     ONE(test_batching_off),
+        ONE(test_stray_line),     ONE(test_finish),    ONE(test_bad_neighbour),
+        ONE(test_fatal_request),  ONE(test_gone),      ONE(test_silent),
+        ONE(test_away),           ONE(test_hung),      ONE(test_time_limit),
+        ONE(test_forgotten),      ONE(test_full),      ONE(test_cut),
+        ONE(test_large_response), ONE(test_take_over), ONE(test_fewer_take_over),
         ONE(test_cannot_start),
     };
 #undef ONE

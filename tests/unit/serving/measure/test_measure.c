@@ -26,7 +26,7 @@ static void add_rows(struct measure *measure,
 {
     AUTO_JSON json_t *expected = NULL;
     AUTO_JSON json_t *predicted = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(json_parse(labels, strlen(labels), &expected, &err), &err);
     assert_ok(json_parse(predictions, strlen(predictions), &predicted, &err), &err);
     assert_int_equal(json_array_size(expected), json_array_size(predicted));
@@ -93,14 +93,13 @@ static void check_values(const struct sample *sample, const struct metrics *foun
 static void check(const struct sample *sample)
 {
     struct metrics found;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(measure(sample->labels, sample->predictions, &found, &err), &err);
     check_values(sample, &found);
 }
 
-static void known_values(void **state)
+static void known_values(void **)
 {
-    UNUSED(state);
     static const struct sample samples[] = {
         { "[\"cat\", \"dog\", \"cat\", \"bird\", \"dog\", \"dog\", \"cat\"]",
           "[\"cat\", \"dog\", \"dog\", \"bird\", \"cat\", \"fish\", \"cat\"]",
@@ -144,7 +143,7 @@ static void check_weighted(const struct sample *sample)
     static const double weights[] = { 1, 250.5, 1, 3.25, 1000, 1, 3.25, 250.5 };
     AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
     struct measure *both = measure_create(names, ARRAY_LEN(names));
-    struct err err = { 0 };
+    struct err err = {};
     add_rows(both, 0, sample->labels, sample->predictions, weights);
     add_rows(both, 1, sample->labels, sample->predictions, NULL);
     assert_ok(measure_end(both, &inferred, &report, &err), &err);
@@ -154,9 +153,8 @@ static void check_weighted(const struct sample *sample)
 }
 
 /* The values are scikit-learn's with sample_weight. */
-static void weighted_values(void **state)
+static void weighted_values(void **)
 {
-    UNUSED(state);
     static const struct sample samples[] = {
         { "[0, 1, 1, 0, 1, 0, 1, 0]",
           "[0.1, 0.8, 0.35, 0.6, 0.6, 0.35, 0.9, 0.7]",
@@ -186,7 +184,7 @@ static void weighted_values(void **state)
 static void check_kind(const char *labels, const char *predictions, bool classes)
 {
     struct metrics found;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(measure(labels, predictions, &found, &err), &err);
     assert_int_equal(isnan(found.values[METRIC_RMSE]), classes);
     assert_int_equal(isnan(found.values[METRIC_ACCURACY]), !classes);
@@ -194,9 +192,8 @@ static void check_kind(const char *labels, const char *predictions, bool classes
 }
 
 /* The same class in another spelling; whole numbers that are no classes. */
-static void kinds(void **state)
+static void kinds(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *labels, *predictions;
         bool classes;
@@ -223,11 +220,10 @@ static void kinds(void **state)
     }
 }
 
-static void rejected(void **state)
+static void rejected(void **)
 {
-    UNUSED(state);
     struct metrics found;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(measure("[1, 2, 2, 1]", "[[3, 4], null, 2, {\"a\": 1, \"b\": 1}]", &found,
                       &err),
               &err);
@@ -247,9 +243,8 @@ static void rejected(void **state)
     assert_non_null(strstr(err.msg, "3 probabilities per row"));
 }
 
-static void errors(void **state)
+static void errors(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *labels, *predictions;
         struct measure_options options;
@@ -287,7 +282,7 @@ static void errors(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
-        struct err err = { 0 };
+        struct err err = {};
         assert_int_equal(compare(table[i].labels, table[i].predictions, NULL,
                                  &table[i].options, &report, &err),
                          ERR_INVALID);
@@ -296,9 +291,8 @@ static void errors(void **state)
 }
 
 /* Each has a remedy instead of a misleading number. */
-static void undefined_metrics(void **state)
+static void undefined_metrics(void **)
 {
-    UNUSED(state);
     static const struct measure_options options = { .task = TASK_CLASSIFICATION };
     static const struct {
         const char *labels, *predictions;
@@ -317,7 +311,7 @@ static void undefined_metrics(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
-        struct err err = { 0 };
+        struct err err = {};
         assert_int_equal(compare(table[i].labels, table[i].predictions, NULL, &options,
                                  &report, &err),
                          ERR_OK);
@@ -327,9 +321,8 @@ static void undefined_metrics(void **state)
     }
 }
 
-static void warnings(void **state)
+static void warnings(void **)
 {
-    UNUSED(state);
     static const char *const table[][3] = {
         { "[1, 2, 3]", "[0, 1, 2]",
           "never predicts the label 3, and no row has its class 0" },
@@ -351,16 +344,15 @@ static void warnings(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
-        struct err err = { 0 };
+        struct err err = {};
         assert_int_equal(
             compare(table[i][0], table[i][1], NULL, &inferred, &report, &err), ERR_OK);
         assert_has(json_string_value(json_array_get(report.warnings, 0)), table[i][2]);
     }
 }
 
-static void class_identity_and_order(void **state)
+static void class_identity_and_order(void **)
 {
-    UNUSED(state);
     static const char diagonal[] = "[[1, 0, 0], [0, 1, 0], [0, 0, 1]]";
     static const struct {
         const char *labels, *predictions, *classes;
@@ -385,7 +377,7 @@ static void class_identity_and_order(void **state)
                                                              : TASK_ANY,
                                                  .classes = table[i].classes };
         AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
-        struct err err = { 0 };
+        struct err err = {};
         assert_int_equal(compare(table[i].labels, table[i].predictions, NULL, &options,
                                  &report, &err),
                          ERR_OK);
@@ -395,12 +387,11 @@ static void class_identity_and_order(void **state)
     }
 }
 
-static void same_rows_and_task(void **state)
+static void same_rows_and_task(void **)
 {
-    UNUSED(state);
     AUTO_MEASURE_REPORT struct measure_report rows = { .warnings = NULL };
     AUTO_MEASURE_REPORT struct measure_report task = { .warnings = NULL };
-    struct err err = { 0 };
+    struct err err = {};
     /* Each rejects a row that the other gets wrong. */
     assert_ok(compare("[0, 1, 1, 0]", "[null, 1, 0, 0]",
                       "[[0, 1], [0, 1], null, [0.4, 0.6]]", &inferred, &rows, &err),

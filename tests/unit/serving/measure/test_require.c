@@ -18,7 +18,7 @@ static const struct metrics other = {
 static bool submit(const char *text)
 {
     struct requirement *requirement = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     bool found = false;
     assert_ok(requirement_parse(text, "champion", &requirement, &err), &err);
     assert_ok(requirement_holds(requirement, &own, &own, &other, &found, &err), &err);
@@ -26,9 +26,8 @@ static bool submit(const char *text)
     return found;
 }
 
-static void holds(void **state)
+static void holds(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         bool holds;
@@ -49,9 +48,8 @@ static void holds(void **state)
     }
 }
 
-static void waived(void **state)
+static void waived(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text;
         bool holds;
@@ -65,7 +63,7 @@ static void waived(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         struct requirement *requirement = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         bool found = false;
         assert_int_equal(
             requirement_parse(table[i].text, "champion", &requirement, &err), ERR_OK);
@@ -81,16 +79,15 @@ static void waived(void **state)
 static void check_refused(const char *text, const char *name, const char *says)
 {
     struct requirement *requirement = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_code(requirement_parse(text, name, &requirement, &err), ERR_INVALID);
     if (strstr(err.msg, says) == NULL) {
         fail_msg("%s: %s", text, err.msg);
     }
 }
 
-static void wrong(void **state)
+static void wrong(void **)
 {
-    UNUSED(state);
     static const struct {
         const char *text, *other, *says;
     } table[] = {
@@ -106,11 +103,10 @@ static void wrong(void **state)
     }
 }
 
-static void absent_metric(void **state)
+static void absent_metric(void **)
 {
-    UNUSED(state);
     struct requirement *requirement = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     bool found = false;
     assert_ok(requirement_parse("rmse<3", NULL, &requirement, &err), &err);
     assert_true(requirement_names(requirement, METRIC_RMSE));

@@ -46,9 +46,8 @@ static void expect(const char *a, const char *b, const char *alerts)
     assert_string_equal(found, alerts);
 }
 
-static void one_alert_per_episode(void **state)
+static void one_alert_per_episode(void **)
 {
-    UNUSED(state);
     expect("d.d.d.", "......", "000000");
     expect("dddDDd", "......", "010000");
     expect("DDd.dd", "......", "100001");
@@ -56,26 +55,23 @@ static void one_alert_per_episode(void **state)
     expect("d.d.d.", ".d.d.d", "000000");
 }
 
-static void small_windows_change_nothing(void **state)
+static void small_windows_change_nothing(void **)
 {
-    UNUSED(state);
     expect("d??d", "....", "0001");
     expect("D??D", "....", "1000");
     expect("?d?.", "????", "0000");
 }
 
-static void columns_of_one_change_share_an_alert(void **state)
+static void columns_of_one_change_share_an_alert(void **)
 {
-    UNUSED(state);
     expect("DDDD", "dddd", "2000");
     expect("DDDD", ".DDD", "1000");
     /* A column that always drifts must not hide the others. */
     expect("DDDDDDD", "..dd.DD", "1001010");
 }
 
-static void a_new_reference_starts_again(void **unused)
+static void a_new_reference_starts_again(void **)
 {
-    UNUSED(unused);
     AUTO_JSON json_t *first = reference_of("first");
     AUTO_JSON json_t *second = reference_of("second");
     AUTO_FREE char *state = mem_strdup("");
@@ -86,9 +82,8 @@ static void a_new_reference_starts_again(void **unused)
     assert_int_equal(step(&state, "second", 'd', '.'), 1);
 }
 
-static void a_late_window_joins_the_episode_after_it(void **unused)
+static void a_late_window_joins_the_episode_after_it(void **)
 {
-    UNUSED(unused);
     AUTO_JSON json_t *reference = reference_of("id");
     char state[] = "id RR";
     alert_rule_withdraw(state, "other AA", reference);

@@ -18,7 +18,7 @@
 
 static json_t *parse(const char *text)
 {
-    struct err err = { 0 };
+    struct err err = {};
     json_t *value = NULL;
     assert_ok(json_parse(text, strlen(text), &value, &err), &err);
     return value;
@@ -113,7 +113,7 @@ assert_same_list(const json_t *a, const char *key, const json_t *b, const char *
 
 static struct drift_counts counts_of(const json_t *column, const char *key)
 {
-    struct drift_counts counts = { .bins = { 0 } };
+    struct drift_counts counts = { .bins = {} };
     for (size_t i = 0; i < DRIFT_BINS_MAX; i++) {
         counts.bins[i] =
             json_number_value(json_array_get(json_object_get(column, key), i));
@@ -145,11 +145,10 @@ static void check_vector(const json_t *one)
     assert_int_equal(strcmp(result.verdict, "drift") == 0, json_flag(one, "drifts"));
 }
 
-static void vectors(void **state)
+static void vectors(void **)
 {
-    UNUSED(state);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(GOLDEN "/drift.json", &text, &err), &err);
     AUTO_JSON json_t *golden = parse(strbuf_cstr(&text));
     const json_t *cases = json_object_get(golden, "cases");
@@ -191,9 +190,8 @@ static void check_odd_column(const struct odd_column *one)
     assert_string_equal(json_text(column_of(report, "prediction"), "type"), "category");
 }
 
-static void odd_columns(void **state)
+static void odd_columns(void **)
 {
-    UNUSED(state);
     static const struct odd_column table[] = {
         { "[5,5]", "[5,5]", "no_drift", 0, 0, 0 },
         { "[5,5]", "[5,4,6,null]", "drift", 0.25, 0, 0.5 },
@@ -220,9 +218,8 @@ static void odd_columns(void **state)
     }
 }
 
-static void too_few_rows(void **state)
+static void too_few_rows(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *before = repeat("[1,2]", 500);
     AUTO_JSON json_t *after = parse("[1,2]");
     AUTO_JSON json_t *tiny = report_of(before, after);
@@ -246,9 +243,8 @@ static void too_few_rows(void **state)
 }
 
 /* The second server saw three times as many rows, and kept as many. */
-static void merged_profiles(void **state)
+static void merged_profiles(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *before = repeat("[1,2,2,2]", 100);
     AUTO_JSON json_t *ones = repeat("[1]", 300);
     AUTO_JSON json_t *twos = repeat("[2]", 300);
@@ -265,16 +261,15 @@ static void merged_profiles(void **state)
     assert_int_equal(json_array_size(json_object_get(report, "warnings")), 1);
 }
 
-static void requirements(void **state)
+static void requirements(void **)
 {
-    UNUSED(state);
     AUTO_JSON json_t *before = repeat("[1]", 400);
     AUTO_JSON json_t *after = repeat("[1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,null]", 20);
     AUTO_JSON json_t *report = report_of(before, after);
     AUTO_JSON json_t *loose = parse("[\"missing < 0.07 and out_of_range == 0\"]");
     AUTO_JSON json_t *tight = parse("[\"missing<reference_missing+0.01\"]");
     AUTO_JSON json_t *wrong = parse("[\"mising < 0.01\"]");
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(report_require(report, loose, &err), &err);
     assert_string_equal(json_text(report, "verdict"), "no_drift");
     assert_ok(report_require(report, tight, &err), &err);
@@ -316,9 +311,8 @@ static size_t count_drifts(size_t rows, uint64_t categories, double shift)
 }
 
 /* Without the bias of categories, most of their windows would drift. */
-static void simulation(void **state)
+static void simulation(void **)
 {
-    UNUSED(state);
     assert_int_equal(count_drifts(1000, 0, 0.0), 0);
     assert_int_equal(count_drifts(1000, 0, 0.5), 5);
     assert_int_equal(count_drifts(200, 50, 0.0), 0);
@@ -364,9 +358,8 @@ check_cycles(struct cycle a, struct cycle b, const char *verdict, const char *no
 }
 
 /* The gap of all rows is below 0.1 in each case. */
-static void changes_with_a_small_gap(void **state)
+static void changes_with_a_small_gap(void **)
 {
-    UNUSED(state);
     const struct cycle texts = { "c", 10, 1, 40, 1 };
     const struct cycle codes = { NULL, 0, 10, 30, 1 };
     const struct cycle prices = { NULL, 0.99, 1, 30, 1 };
@@ -385,9 +378,8 @@ static void changes_with_a_small_gap(void **state)
 }
 
 /* Eight comments in the reference say nothing about the next ones. */
-static void sparse_texts(void **state)
+static void sparse_texts(void **)
 {
-    UNUSED(state);
     const struct cycle few = { "a", 0, 1, 8, 250 };
     check_cycles(few, (struct cycle){ "b", 0, 1, 20, 100 }, "partly_compared",
                  "too few");

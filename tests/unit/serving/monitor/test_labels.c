@@ -24,7 +24,7 @@ static void check(const struct example *example)
                                         "5,\"id\":%s,\"input\":{},\"prediction\":1}\n",
                                         example->served);
     CLEANUP(labels_fini) struct labels labels = { .keeps_inputs = false };
-    struct err err = { 0 };
+    struct err err = {};
     sample_init(&sample, 0);
     assert_ok(sample_merge(&sample, str_from(stored), &err), &err);
     for (size_t i = 0; i < example->windows; i++) {
@@ -42,9 +42,8 @@ static void check(const struct example *example)
                     : warning == NULL);
 }
 
-static void ids(void **state)
+static void ids(void **)
 {
-    UNUSED(state);
     static const struct example examples[] = {
         { "\"12\"", "12.0", 1, 1, NULL },
         { "\"12\"", "\"12.00\"", 1, 1, NULL },

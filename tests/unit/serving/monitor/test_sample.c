@@ -41,7 +41,7 @@ struct way {
 static void
 check_row(struct way way, const char *inputs, const char *body, const char *expected)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct mlmodel model = { .csv = way.csv, .id_column = "id" };
     struct work work = { .head = NULL };
     AUTO_JSON json_t *json = NULL;
@@ -75,7 +75,7 @@ static const struct way ways[] = { { MODEL_PYTHON, false },
                                    { MODEL_COMMAND, false },
                                    { MODEL_COMMAND, true } };
 
-static void formats_agree(void **unused)
+static void formats_agree(void **)
 {
     static const char *const bodies[] = {
         "id,s,x\n18446744073709551577,\" a,\"\"b\",1.5\n",
@@ -86,7 +86,6 @@ static void formats_agree(void **unused)
         "{\"inputs\":{\"id\":[18446744073709551577.0],\"x\":[1.5],\"s\":[\" "
         "a,\\\"b\"]}}",
     };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(ways); i++) {
         for (size_t k = 0; k < ARRAY_LEN(bodies); k++) {
             check_row(ways[i], NAMED, bodies[k],
@@ -98,10 +97,9 @@ static void formats_agree(void **unused)
     }
 }
 
-static void ids_do_not_shift_positions(void **unused)
+static void ids_do_not_shift_positions(void **)
 {
     static const char *const by_position = "\"77\" [0]=1 [1]=2 prediction=1";
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(ways) - 1; i++) {
         check_row(ways[i], UNNAMED, "id,a,b\n77,1,2\n", by_position);
         check_row(ways[i], TENSOR, "a,id,b\n1,77,2\n", by_position);
@@ -118,10 +116,9 @@ static void ids_do_not_shift_positions(void **unused)
               "\"77\" prompt='a' prediction=1");
 }
 
-static void cells_are_flat(void **unused)
+static void cells_are_flat(void **)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
-    UNUSED(unused);
     row_cells(NULL,
               STR_LIT("{\"a\":[[1,NaN],[-1e999]],\"b\":{\"c\":true},\"prediction\":1,"
                       "\"prediction_age\":2}"),
@@ -138,9 +135,8 @@ static void check_cells(const json_t *layout, const char *input, const char *exp
     assert_string_equal(strbuf_cstr(&text), expected);
 }
 
-static void spellings_agree(void **unused)
+static void spellings_agree(void **)
 {
-    UNUSED(unused);
     check_cells(NULL, "[true,\"TRUE\",\"False\",\"1.0\",\" 2\",\"?\"]",
                 " [0]=1 [1]=1 [2]=0 [3]=1 [4]=2 [5]='?'");
     check_cells(NULL,
@@ -149,11 +145,10 @@ static void spellings_agree(void **unused)
                 " [0]=86400 [1]=86400 [2]=86400 [3]=1.97001e+07");
 }
 
-static void inputs_have_the_names_of_the_reference(void **unused)
+static void inputs_have_the_names_of_the_reference(void **)
 {
     AUTO_JSON json_t *named = json_object();
     AUTO_JSON json_t *unnamed = json_object();
-    UNUSED(unused);
     row_learn_layout(named, NULL, STR_LIT("{\"b c\":0,\"a\":0}"), STR_LIT("0"));
     check_cells(named, "[1,2]", " b c=1 a=2");
     check_cells(named, "[1,2,3]", " [0]=1 [1]=2 [2]=3");
@@ -165,11 +160,10 @@ static void inputs_have_the_names_of_the_reference(void **unused)
     check_cells(unnamed, "{\"a\":1,\"x\":2}", " [0]=1 [1]=2");
 }
 
-static void cut_rows_are_noted(void **unused)
+static void cut_rows_are_noted(void **)
 {
     AUTO_JSON json_t *layout = json_object();
     AUTO_STRBUF struct strbuf row = STRBUF_INIT(TEXT_MAX);
-    UNUSED(unused);
     for (size_t len = 1; len <= ROW_INPUTS_MAX + 1; len++) {
         strbuf_adds(&row, len == 1 ? "[0]" : ",0]");
         if (len >= ROW_INPUTS_MAX) {
@@ -197,17 +191,16 @@ static void offer(struct sample *sample, int from, int to, int long_bytes)
 
 static void merge(struct sample *into, const struct sample *part)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
     sample_print(part, true, &text);
     assert_ok(sample_merge(into, strbuf_str(&text), &err), &err);
 }
 
-static void merged_parts_equal_the_whole(void **unused)
+static void merged_parts_equal_the_whole(void **)
 {
     struct sample samples[4];
     uint64_t key = 0;
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
         sample_init(&samples[i], i);
     }
@@ -229,10 +222,9 @@ static void merged_parts_equal_the_whole(void **unused)
 }
 
 /* Short rows that come last would still fit, but must not fill the gap. */
-static void the_byte_limit_has_no_bias(void **unused)
+static void the_byte_limit_has_no_bias(void **)
 {
     AUTO_SAMPLE struct sample sample;
-    UNUSED(unused);
     sample_init(&sample, 0);
     sample.bytes = SAMPLE_BYTES_MAX - 200000; /* saves time */
     offer(&sample, 0, 4000, 20000);
@@ -243,7 +235,7 @@ static void the_byte_limit_has_no_bias(void **unused)
     assert_true(fabs(estimate / 8000 - 1) < 0.1);
 }
 
-static void unmatched_rows_are_counted(void **unused)
+static void unmatched_rows_are_counted(void **)
 {
     AUTO_FREE char *head = mem_strdup("{\"form\":\"values\"}");
     AUTO_FREE char *rows = mem_strdup("1\n2\n3\n");
@@ -252,7 +244,6 @@ static void unmatched_rows_are_counted(void **unused)
         .head = head, .rows = rows, .ids = ids, .rows_len = 6, .count = 3
     };
     AUTO_SAMPLE struct sample sample;
-    UNUSED(unused);
     sample_init(&sample, 0);
     sample_add(&sample, NULL, &work, STR_LIT("[1,2]"), 0);
     assert_true(sample.skipped == 3 && map_u64_len(&sample.rows) == 0);

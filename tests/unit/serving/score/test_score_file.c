@@ -105,7 +105,7 @@ static void run_fini(struct run *run)
 static void assert_file(const char *path, const char *expected)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(path, &text, &err), &err);
     assert_string_equal(strbuf_cstr(&text), expected);
 }
@@ -125,7 +125,7 @@ static void check_table(struct tmpdir *dir, const struct table_case *it)
     struct run run = { .output = it->output,
                        .model = "m/1",
                        .text_column = it->text_column };
-    struct err err = { 0 };
+    struct err err = {};
     const char *out = tmpdir_path(dir, "out");
     assert_ok(score(&run, tmpdir_write(dir, "in", it->text), out, &err), &err);
     assert_string_equal(strbuf_cstr(&run.sent), it->sent);
@@ -137,7 +137,7 @@ static void check_table(struct tmpdir *dir, const struct table_case *it)
     "{\"dataframe_split\":{\"columns\":[" columns "],\"data\":[" data "]}}"
 #define A_B(data) SPLIT("\"a\",\"b\"", data)
 
-static void test_tables(void **state)
+static void test_tables(void **)
 {
     static const struct table_case cases[] = {
         { "a,b\n1,x\n2,\"y,\nz\"\n", READER_CSV, NULL, A_B("[1,\"x\"],[2,\"y,\\nz\"]"),
@@ -183,14 +183,13 @@ static void test_tables(void **state)
           "{\"a\":1,\"prediction\":0.5}\n{\"c\":{\"d\":[2]},\"prediction\":1.5}\n" },
     };
     AUTO_TMPDIR struct tmpdir dir;
-    UNUSED(state);
     tmpdir_init(&dir);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         check_table(&dir, &cases[i]);
     }
 }
 
-static void test_bad_files(void **state)
+static void test_bad_files(void **)
 {
     static const struct {
         const char *text;
@@ -205,11 +204,10 @@ static void test_bad_files(void **state)
         { "a,b\n1,bad\n", "row 1, line 2: =bad" },
     };
     AUTO_TMPDIR struct tmpdir dir;
-    UNUSED(state);
     tmpdir_init(&dir);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct run run = { .model = "m/1" };
-        struct err err = { 0 };
+        struct err err = {};
         const char *out = tmpdir_path(&dir, "out");
         assert_int_not_equal(
             score(&run, tmpdir_write(&dir, "in", cases[i].text), out, &err), ERR_OK);
@@ -221,12 +219,11 @@ static void test_bad_files(void **state)
     }
 }
 
-static void test_errors_have_a_column(void **state)
+static void test_errors_have_a_column(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     struct run run = { .model = "m/1", .errors = true };
-    struct err err = { 0 };
-    UNUSED(state);
+    struct err err = {};
     tmpdir_init(&dir);
     const char *out = tmpdir_path(&dir, "out");
     const char *in = tmpdir_write(&dir, "in", "a\nbad\n1\nbad\n");
@@ -265,7 +262,7 @@ static void check_next(struct tmpdir *dir, const struct next_case *it)
     AUTO_STRBUF struct strbuf expected = STRBUF_INIT(TEXT_MAX);
     struct run killed = { .model = "m/1", .rows = 100, .chunks_max = 3 };
     struct run next = { .model = it->model, .rows = 7 };
-    struct err err = { 0 };
+    struct err err = {};
     const char *out = tmpdir_path(dir, "out");
     const char *in = write_rows(dir, 1000, 1000, &expected);
     assert_ok(score(&killed, in, out, &err), &err);
@@ -282,7 +279,7 @@ static void check_next(struct tmpdir *dir, const struct next_case *it)
     assert_ok(fsx_remove_tree(out, &err), &err);
 }
 
-static void test_goes_on(void **state)
+static void test_goes_on(void **)
 {
     static const struct next_case cases[] = {
         { 1000, "m/1", 300, "" },
@@ -293,7 +290,6 @@ static void test_goes_on(void **state)
           "now m/2)" },
     };
     AUTO_TMPDIR struct tmpdir dir;
-    UNUSED(state);
     tmpdir_init(&dir);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         check_next(&dir, &cases[i]);
@@ -301,14 +297,13 @@ static void test_goes_on(void **state)
 }
 
 /* What lies behind the last mark may be anything after a crash. */
-static void test_torn_ends(void **state)
+static void test_torn_ends(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     AUTO_STRBUF struct strbuf expected = STRBUF_INIT(TEXT_MAX);
     struct run killed = { .model = "m/1", .rows = 100, .chunks_max = 3 };
     struct run next = { .model = "m/1", .rows = 100 };
-    struct err err = { 0 };
-    UNUSED(state);
+    struct err err = {};
     tmpdir_init(&dir);
     const char *out = tmpdir_path(&dir, "out");
     const char *in = write_rows(&dir, 1000, 1000, &expected);

@@ -32,9 +32,8 @@ static double rate_of(double row_ms, double chunk_ms, size_t workers)
     return (double)rows * 1000.0 / clock_ms;
 }
 
-static void test_finds_a_pace(void **state)
+static void test_finds_a_pace(void **)
 {
-    UNUSED(state);
     /* Most of what the workers could do at best. */
     assert_true(rate_of(0.001, 1, 2) > 0.35 * 2 * 1000 / 0.001);
     assert_true(rate_of(1, 100, 2) > 0.7 * 2 * 1000);
@@ -42,10 +41,9 @@ static void test_finds_a_pace(void **state)
     assert_true(rate_of(60000, 0, 4) > 0.9 * 4 / 60.0);
 }
 
-static void test_slow_rows_go_one_by_one(void **state)
+static void test_slow_rows_go_one_by_one(void **)
 {
     struct pace pace;
-    UNUSED(state);
     pace_init(&pace, 3);
     for (int i = 0; i < 100; i++) {
         pace_completed(&pace, pace_chunk(&pace, 0), 100000);

@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/sys/fsx.h"
 #include "serving/score/score.h"
@@ -35,21 +36,19 @@ struct dispatcher {
 enum err_code dispatcher_submit(struct dispatcher *dispatcher,
                                 uint64_t request,
                                 struct work *work,
-                                struct err *err)
+                                struct err *)
 {
     struct sent sent = { request, *work };
     size_t rows = 0;
-    UNUSED(err);
     if (work->count > dispatcher->request_rows_max) {
         dispatcher->request_rows_max = work->count;
     }
-    *work = (struct work){ 0 };
+    *work = (struct work){};
     vec_push(&dispatcher->open, sent);
     for (size_t i = 0; i < dispatcher->open.len; i++) {
         rows += dispatcher->open.ptr[i].work.count;
     }
-    dispatcher->open_rows_max =
-        rows > dispatcher->open_rows_max ? rows : dispatcher->open_rows_max;
+    dispatcher->open_rows_max = MAX_OF(rows, dispatcher->open_rows_max);
     return ERR_OK;
 }
 
@@ -135,7 +134,7 @@ static void score(struct run *run, const char *in, const char *out, bool errors)
     static const struct mlmodel model;
     atomic_bool stop = false;
     uv_loop_t loop;
-    struct err err = { 0 };
+    struct err err = {};
     char *why = NULL;
     struct pipeline_config config = { .loop = &loop,
                                       .model = &model,
@@ -182,15 +181,14 @@ static const char *write_rows(struct tmpdir *dir, size_t rows, size_t every)
     return tmpdir_write(dir, "in", strbuf_cstr(&text));
 }
 
-static void test_all_rows_in_order(void **state)
+static void test_all_rows_in_order(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     AUTO_STRBUF struct strbuf expected = STRBUF_INIT(TEXT_MAX);
     AUTO_STRBUF struct strbuf found = STRBUF_INIT(TEXT_MAX);
     struct run run = { .code = ERR_INTERNAL };
-    struct err err = { 0 };
+    struct err err = {};
     const size_t rows = 100000;
-    UNUSED(state);
     tmpdir_init(&dir);
     score(&run, write_rows(&dir, rows, 997), tmpdir_path(&dir, "out"), true);
     assert_string_equal(run.why, "");
@@ -206,11 +204,10 @@ static void test_all_rows_in_order(void **state)
     assert_true(str_eq(strbuf_str(&found), strbuf_str(&expected)));
 }
 
-static void test_ends_at_a_bad_row(void **state)
+static void test_ends_at_a_bad_row(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     struct run run = { .code = ERR_OK };
-    UNUSED(state);
     tmpdir_init(&dir);
     score(&run, write_rows(&dir, 100000, 5000), tmpdir_path(&dir, "out"), false);
     assert_int_equal(run.code, ERR_USAGE);
@@ -220,11 +217,10 @@ static void test_ends_at_a_bad_row(void **state)
     assert_true(fsx_exists(tmpdir_path(&dir, "out.part")));
 }
 
-static void test_timeout_names_the_slow_row(void **state)
+static void test_timeout_names_the_slow_row(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
-    UNUSED(state);
     tmpdir_init(&dir);
     strbuf_adds(&text, "a,b\n");
     for (size_t i = 0; i < 200; i++) {

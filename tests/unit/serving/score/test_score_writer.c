@@ -28,7 +28,7 @@ struct run {
 static bool
 add_rows(const struct run *run, struct reader *reader, struct writer *writer)
 {
-    struct err err = { 0 };
+    struct err err = {};
     for (uint64_t row = writer_rows(writer);; row++) {
         struct chunk *chunk = NULL;
         assert_int_equal(reader_next(reader, 1, &chunk, &err), ERR_OK);
@@ -58,13 +58,13 @@ static void score(struct tmpdir *dir, const char *name, struct run *run)
     struct writer_config output = run->config;
     struct reader *reader = NULL;
     struct writer *writer = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     output.path = path;
     output.model = "m/1";
     assert_ok(output_name_format(path, NULL, &input.output, &err), &err);
     assert_ok(reader_open(&input, &reader, &err), &err);
     assert_ok(writer_open(&output, reader, &writer, &why, &err), &err);
-    err_set(&run->why, ERR_STATE, "%s", why != NULL ? why : "");
+    (void)err_set(&run->why, ERR_STATE, "%s", why != NULL ? why : "");
     run->resumed_after = writer_rows(writer);
     if (add_rows(run, reader, writer)) {
         assert_int_equal(writer_finish(writer, &err), ERR_OK);
@@ -80,7 +80,7 @@ static void score(struct tmpdir *dir, const char *name, struct run *run)
 static void assert_file(struct tmpdir *dir, const char *name, const char *expected)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(tmpdir_path(dir, name), &text, &err), &err);
     assert_string_equal(strbuf_cstr(&text), expected);
 }
@@ -90,7 +90,7 @@ static void assert_gzip(struct tmpdir *dir, const char *name, const char *expect
 {
     AUTO_STRBUF struct strbuf file = STRBUF_INIT(TEXT_MAX);
     char text[256] = "";
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(tmpdir_path(dir, name), &file, &err), &err);
     z_stream stream = { .next_in = (Bytef *)file.ptr,
                         .avail_in = (uInt)file.len,
@@ -103,7 +103,7 @@ static void assert_gzip(struct tmpdir *dir, const char *name, const char *expect
     assert_string_equal(text, expected);
 }
 
-static void test_names(void **state)
+static void test_names(void **)
 {
     static const struct {
         const char *path;
@@ -118,7 +118,6 @@ static void test_names(void **state)
     static const char *const refused[] = { "a.xlsx", "a.Parquet", "a.parquet.gz",
                                            "a.csv.zst", "a.tar.gz" };
     enum reader_output output = READER_CSV;
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(accepted); i++) {
         assert_int_equal(
             output_name_format(accepted[i].path, accepted[i].format, &output, NULL),
@@ -133,7 +132,7 @@ static void test_names(void **state)
     }
 }
 
-static void test_values(void **state)
+static void test_values(void **)
 {
     static const struct form forms[] = { { false, ';', ',' },
                                          { false, '\t', '.' },
@@ -151,7 +150,6 @@ static void test_values(void **state)
         { "\"\\\"a\"", "\"\"\"a\"", "\"\"\"a\"", "\"\\\"a\"" },
         { "[\"\\u00e4\"]", "\"[\"\"ä\"\"]\"", "[\"ä\"]", "[\"ä\"]" },
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         for (size_t j = 0; j < ARRAY_LEN(forms); j++) {
             AUTO_STRBUF struct strbuf cell = STRBUF_INIT(TEXT_MAX);
@@ -165,11 +163,10 @@ static void test_values(void **state)
     assert_string_equal(strbuf_cstr(&cell), "0.5");
 }
 
-static void test_responses(void **state)
+static void test_responses(void **)
 {
-    struct response_rows rows = { 0 };
+    struct response_rows rows = {};
     struct str columns = STR_LIT("{\"a\": [1, NaN], \"b\": [[2], \"x\"]}");
-    UNUSED(state);
     assert_int_equal(response_split(STR_LIT("[]"), 1, &rows, NULL), ERR_CORRUPT);
     assert_int_equal(response_split(columns, 3, &rows, NULL), ERR_CORRUPT);
     assert_int_equal(response_split(columns, 2, &rows, NULL), ERR_OK);
@@ -180,7 +177,7 @@ static void test_responses(void **state)
 }
 
 /* Rejected rows at the start neither decide the columns nor call themselves row 1. */
-static void test_errors_and_fields(void **state)
+static void test_errors_and_fields(void **)
 {
     static const char *const predictions[] = {
         "!column 'x', row 1: too low",
@@ -192,7 +189,6 @@ static void test_errors_and_fields(void **state)
     };
     AUTO_TMPDIR struct tmpdir dir;
     struct run run = { .config = { .errors = true }, .predictions = predictions };
-    UNUSED(state);
     tmpdir_init(&dir);
     tmpdir_write(&dir, "in", "x\n1\n2\n3\n4\n5\n6\n");
     score(&dir, "out.tsv", &run);
@@ -208,12 +204,11 @@ static const char *const interrupted[] = { "!no", "1", NULL };
 static const char *const complete[] = { "2", "2", "2" };
 static const char rows_text[] = "x\n1\n2\n3\n";
 
-static void test_gzip(void **state)
+static void test_gzip(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     struct run run = { .config = { .model_hash = "a", .errors = true },
                        .predictions = interrupted };
-    UNUSED(state);
     tmpdir_init(&dir);
     tmpdir_write(&dir, "in", rows_text);
     score(&dir, "out.csv.gz", &run);
@@ -227,7 +222,7 @@ static void test_gzip(void **state)
     assert_gzip(&dir, "out.jsonl.gz", "");
 }
 
-static void test_changed_settings_start_again(void **state)
+static void test_changed_settings_start_again(void **)
 {
     static const struct {
         struct writer_config config;
@@ -240,7 +235,6 @@ static void test_changed_settings_start_again(void **state)
         { { .model_hash = "a", .errors = true, .is_unbatched = true }, "--batch" },
     };
     AUTO_TMPDIR struct tmpdir dir;
-    UNUSED(state);
     tmpdir_init(&dir);
     tmpdir_write(&dir, "in", rows_text);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -255,12 +249,11 @@ static void test_changed_settings_start_again(void **state)
 }
 
 /* It names a version, which may have been registered again since. */
-static void test_released_journal_starts_again(void **state)
+static void test_released_journal_starts_again(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     struct run run = { .config = { .model_hash = "a" }, .predictions = complete };
     struct blob_hash hash;
-    UNUSED(state);
     tmpdir_init(&dir);
     blob_of_bytes(rows_text, 4, &hash);
     AUTO_FREE char *journal = mem_printf(
@@ -276,14 +269,13 @@ static void test_released_journal_starts_again(void **state)
     assert_file(&dir, "out.csv", "x,prediction\n1,2\n2,2\n3,2\n");
 }
 
-static void test_partial_output_is_kept_until_discarded(void **state)
+static void test_partial_output_is_kept_until_discarded(void **)
 {
     static const char *const nothing[] = { NULL };
     AUTO_TMPDIR struct tmpdir dir;
     struct run run = { .config = { .model_hash = "a", .errors = true },
                        .predictions = interrupted };
     struct run failing = { .config = { .model_hash = "b" }, .predictions = nothing };
-    UNUSED(state);
     tmpdir_init(&dir);
     tmpdir_write(&dir, "in", rows_text);
     score(&dir, "out.csv", &run);
@@ -297,12 +289,11 @@ static void test_partial_output_is_kept_until_discarded(void **state)
     assert_false(fsx_exists(tmpdir_path(&dir, "out.csv.part")));
 }
 
-static void test_model_hash(void **state)
+static void test_model_hash(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     struct blob_hash hashes[3];
-    struct err err = { 0 };
-    UNUSED(state);
+    struct err err = {};
     tmpdir_init(&dir);
     AUTO_FREE char *model = mem_strdup(tmpdir_path(&dir, "."));
     AUTO_FREE char *output = mem_strdup(tmpdir_path(&dir, "out.csv"));

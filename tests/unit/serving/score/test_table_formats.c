@@ -348,9 +348,9 @@ static void compare_with_request(const struct mlmodel *model,
                                  struct str text)
 {
     AUTO_STRBUF struct strbuf body = STRBUF_INIT(TEXT_MAX);
-    struct work scored = { 0 };
-    struct work served = { 0 };
-    struct err err = { 0 };
+    struct work scored = {};
+    struct work served = {};
+    struct err err = {};
     const char *type = reader_request(reader, chunk, 0, chunk_rows(chunk), &body);
     enum err_code code =
         request_read(model, MODEL_PYTHON, type, strbuf_str(&body), &scored, &err);
@@ -369,7 +369,7 @@ static void make_model(const struct table_sample *table, struct mlmodel *out)
     static const char *const types[KIND_NR] = { "double", "double",  "double",
                                                 "double", "boolean", "string" };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     strbuf_adds(&text, "flavors: {command: {run: x}}\n");
     strbuf_adds(&text, table->has_signature ? "signature:\n  inputs:\n" : "");
     for (size_t c = 0; c < table->columns && table->has_signature; c++) {
@@ -400,7 +400,7 @@ static bool read_back(const struct table_sample *table,
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     struct reader *reader = NULL;
     struct chunk *chunk = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     make_model(table, &model);
     const struct reader_config config = { .path = path,
                                           .signature = model.signature,
@@ -431,11 +431,10 @@ static bool read_back(const struct table_sample *table,
     return read || titled;
 }
 
-static void tables_are_equal_or_refused(void **state)
+static void tables_are_equal_or_refused(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     size_t refused = 0;
-    UNUSED(state);
     tmpdir_init(&dir);
     for (size_t i = 0; i < TABLES * ARRAY_LEN(writers); i++) {
         struct rng rng = rng_stream(35, i, STR_LIT("table"), RNG_TEST);

@@ -70,7 +70,7 @@ static void check_file(const char *path, const struct example *example)
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
     AUTO_STRBUF struct strbuf rows = STRBUF_INIT(TEXT_MAX);
     struct reader *reader = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     enum err_code code = open_reader(path, example, &model, &reader, &err);
     code = code == ERR_OK ? read_rows(reader, &rows, &err) : code;
     struct str got = strbuf_str(&rows);
@@ -99,7 +99,7 @@ static void check_all(const struct example *examples, size_t len)
     }
 }
 
-static void decimal_marks(void **state)
+static void decimal_marks(void **)
 {
     static const struct example examples[] = {
         { "t,x\n\"3,17\",12.375\n", X, .want = "[\"3,17\",12.375]," },
@@ -126,11 +126,10 @@ static void decimal_marks(void **state)
         { "x\n.5\n+5.\n007\n1'234.5\n-inf\n", X,
           .want = "[0.5],[5.0],[7],[1234.5],[-Infinity]," },
     };
-    UNUSED(state);
     check_all(examples, ARRAY_LEN(examples));
 }
 
-static void types_and_missing_values(void **state)
+static void types_and_missing_values(void **)
 {
     static const struct example examples[] = {
         { "s\nAB1\n007\nXY2\nZ\n12E3\n", NULL,
@@ -152,11 +151,10 @@ static void types_and_missing_values(void **state)
         { "s\nK\xF6ln\n", S, .want = "row 1, line 2: column 's' is not UTF-8" },
         { "x,\xF6\n1,2\n", X, .want = "[1,2]," },
     };
-    UNUSED(state);
     check_all(examples, ARRAY_LEN(examples));
 }
 
-static void rows_and_cells(void **state)
+static void rows_and_cells(void **)
 {
     static const struct example examples[] = {
         { "x, s\n1, cat\n2, \"a, b\" \n", NULL, .want = "[1,\"cat\"],[2,\"a, b\"]," },
@@ -193,7 +191,6 @@ static void rows_and_cells(void **state)
         { "PK\x03\x04zipped", NULL, .want = ".xlsx" },
         { "PAR1\x15\x04\x15\x10", NULL, .want = "Parquet" },
     };
-    UNUSED(state);
     check_all(examples, ARRAY_LEN(examples));
 }
 
@@ -212,7 +209,7 @@ static char *long_text(const char *head, const char *part, const char *tail)
 #define LONG                                                                           \
     "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 
-static void files_larger_than_the_sample(void **state)
+static void files_larger_than_the_sample(void **)
 {
     static const char *const cases[][4] = {
         { "s;x\n", LONG ";0,5\n", "b;0.5\n",
@@ -223,7 +220,6 @@ static void files_larger_than_the_sample(void **state)
         { "{\"s\":\"", LONG, "\",\"x\":1}\n", "\",\"x\":1}," },
         { "s\tx\n", "\"a\n" LONG "\"\t1\n", "b\t2\n", "[\"b\",2]," },
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_FREE char *text = long_text(cases[i][0], cases[i][1], cases[i][2]);
         check_all(&(struct example){ .text = text, .want = cases[i][3] }, 1);
@@ -233,16 +229,15 @@ static void files_larger_than_the_sample(void **state)
 }
 
 /* A reader that skips rows has the decisions of one that read them. */
-static void resuming(void **state)
+static void resuming(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     AUTO_STRBUF struct strbuf rows = STRBUF_INIT(TEXT_MAX);
     const struct example plain = { .text = "s;x\nAB;0,5\n1;1.125" };
     struct reader *reader = NULL;
     struct chunk *chunks[2] = { NULL };
-    struct err err = { 0 };
+    struct err err = {};
     bool same = false;
-    UNUSED(state);
     tmpdir_init(&dir);
     assert_ok(
         open_reader(tmpdir_write(&dir, "in", plain.text), &plain, NULL, &reader, &err),
@@ -263,7 +258,7 @@ static void resuming(void **state)
     chunk_destroy(chunks[1]);
 }
 
-static void labels(void **state)
+static void labels(void **)
 {
     static const char *const cases[][2] = {
         { "y;x\n0,5;1\nNA;2\n",
@@ -272,14 +267,13 @@ static void labels(void **state)
           "{\"dataframe_records\":[{\"x\":1},{\"x\":2}]}" },
     };
     AUTO_TMPDIR struct tmpdir dir;
-    UNUSED(state);
     tmpdir_init(&dir);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_STRBUF struct strbuf body = STRBUF_INIT(TEXT_MAX);
         const struct example plain = { .text = cases[i][0] };
         struct reader *reader = NULL;
         struct chunk *chunk = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         assert_int_equal(open_reader(tmpdir_write(&dir, "in", plain.text), &plain, NULL,
                                      &reader, &err),
                          ERR_OK);
@@ -294,13 +288,12 @@ static void labels(void **state)
     }
 }
 
-static void gzip_files(void **state)
+static void gzip_files(void **)
 {
     AUTO_TMPDIR struct tmpdir dir;
     AUTO_FREE char *first = long_text("s,x\n", LONG ",1\n", "");
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(TEXT_MAX);
-    struct err err = { 0 };
-    UNUSED(state);
+    struct err err = {};
     tmpdir_init(&dir);
     const char *path = tmpdir_path(&dir, "in.gz");
     for (size_t member = 0; member < 2; member++) {

@@ -53,7 +53,7 @@ void asked_open(struct asked *asked, const char *folder, enum model_kind kind)
         .cb = { .ready = on_ready, .completed = on_completed, .ended = on_ended },
         .ctx = asked
     };
-    struct err err = { 0 };
+    struct err err = {};
     assert_int_equal(uv_loop_init(&asked->loop), 0);
     assert_ok(program_start(&config, &asked->program, &err), &err);
     while (!asked->is_ready && asked->why == NULL) {

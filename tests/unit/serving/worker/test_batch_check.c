@@ -186,30 +186,27 @@ expect(model_fn predict, enum batch_check_kind kind, enum batch_verdict verdict)
     responses_fini(&model.responses);
 }
 
-static void dependence_is_found(void **unused)
+static void dependence_is_found(void **)
 {
     static const model_fn models[] = { centered, slightly_centered, offset, rank,
                                        outlier,  imputed,           counted };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(models); i++) {
         expect(models[i], BATCH_CHECK_REQUESTS, BATCH_DEPENDENT);
         expect(models[i], BATCH_CHECK_ROWS, BATCH_DEPENDENT);
     }
 }
 
-static void rounding_is_tolerated(void **unused)
+static void rounding_is_tolerated(void **)
 {
     static const model_fn models[] = { own, noisy_float, noisy_double, noisy_rescaled };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(models); i++) {
         expect(models[i], BATCH_CHECK_REQUESTS, BATCH_INDEPENDENT);
         expect(models[i], BATCH_CHECK_ROWS, BATCH_INDEPENDENT);
     }
 }
 
-static void randomness_is_told_apart(void **unused)
+static void randomness_is_told_apart(void **)
 {
-    UNUSED(unused);
     expect(coin, BATCH_CHECK_ROWS, BATCH_UNVERIFIABLE);
     expect(jittered, BATCH_CHECK_ROWS, BATCH_UNVERIFIABLE);
     expect(coin, BATCH_CHECK_REQUESTS, BATCH_DEPENDENT);

@@ -28,11 +28,10 @@ static void close_command(struct asked *asked)
     mem_free(asked->model.run);
 }
 
-static void each_row_has_its_line(void **unused)
+static void each_row_has_its_line(void **)
 {
     struct asked asked;
     static const uint32_t counts[] = { 2, 1, 0 };
-    UNUSED(unused);
     open_command(&asked, "while read -r x; do echo \"$x\"; done");
     assert_string_equal(asked_ask(&asked, LINES, "{\"a\":1}\n2\nred\n", counts),
                         "[{\"a\":1}, 2]\n[\"red\"]\n");
@@ -40,10 +39,9 @@ static void each_row_has_its_line(void **unused)
     close_command(&asked);
 }
 
-static void what_is_asked_whole_has_one_answer(void **unused)
+static void what_is_asked_whole_has_one_answer(void **)
 {
     struct asked asked;
-    UNUSED(unused);
     open_command(&asked, "cat");
     assert_string_equal(
         asked_ask(&asked, "{\"form\":\"whole\"}", "{\"input\":1}\n", one),
@@ -52,10 +50,9 @@ static void what_is_asked_whole_has_one_answer(void **unused)
 }
 
 /* The header comes once; for another one the program begins anew. */
-static void csv_has_its_header(void **unused)
+static void csv_has_its_header(void **)
 {
     struct asked asked;
-    UNUSED(unused);
     open_command(&asked, "read -r head; while read -r x; do echo \"$head:$x\"; done");
     const char *head = "{\"form\":\"lines\",\"header\":\"a,b\"}";
     assert_string_equal(asked_ask(&asked, head, "1,2\n", one), "[\"a,b:1,2\"]\n");
@@ -66,12 +63,11 @@ static void csv_has_its_header(void **unused)
 }
 
 /* More than both pipes hold, while the program reads and writes by turns. */
-static void long_batches_pass(void **unused)
+static void long_batches_pass(void **)
 {
     struct asked asked;
     AUTO_STRBUF struct strbuf rows = STRBUF_INIT(SIZE_MAX / 2);
     static const uint32_t counts[] = { 200000, 0 };
-    UNUSED(unused);
     for (uint32_t i = 0; i < counts[0]; i++) {
         strbuf_addf(&rows, "%u\n", i);
     }
@@ -95,9 +91,8 @@ static const char *ends_over(const char *run)
     return why;
 }
 
-static void says_how_it_ended(void **unused)
+static void says_how_it_ended(void **)
 {
-    UNUSED(unused);
     assert_string_equal(ends_over("read -r x; exit 3"), "exit status 3");
     assert_string_equal(ends_over("read -r x; echo 1 >&2; echo no disk >&2; exit 3"),
                         "exit status 3: no disk");
@@ -106,7 +101,7 @@ static void says_how_it_ended(void **unused)
 }
 
 /* No response of the batch is delivered, and the stray line is the one quoted. */
-static void stray_lines_end_it(void **unused)
+static void stray_lines_end_it(void **)
 {
     static const char *const cases[][2] = {
         { "echo hello; cat", "before it received a row: 'hello'" },
@@ -118,7 +113,6 @@ static void stray_lines_end_it(void **unused)
         { "cat | while read -r x; do echo 7; sleep 0.02; echo 2; done", "rows: '2';" },
         { "read -r x; printf '2\\n50%%'; cat", "rows: '50%'" },
     };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const char *why = ends_over(cases[i][0]);
         if (strstr(why, cases[i][1]) == NULL) {
@@ -127,7 +121,7 @@ static void stray_lines_end_it(void **unused)
     }
 }
 
-static void only_messages_may_follow_the_end_of_input(void **unused)
+static void only_messages_may_follow_the_end_of_input(void **)
 {
     static const char *const cases[][2] = {
         { "cat; printf bye", "exit status 0" },
@@ -140,7 +134,6 @@ static void only_messages_may_follow_the_end_of_input(void **unused)
         { "read -r x; echo loading; cat; echo dog", "'dog'" },
         { "read -r x; echo so slow; cat; echo dog", "'so slow' or 'dog'" },
     };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct asked asked;
         open_command(&asked, cases[i][0]);
@@ -154,21 +147,19 @@ static void only_messages_may_follow_the_end_of_input(void **unused)
     }
 }
 
-static void a_program_may_exit_after_its_last_line(void **unused)
+static void a_program_may_exit_after_its_last_line(void **)
 {
     struct asked asked;
-    UNUSED(unused);
     open_command(&asked, "read -r x; echo 5");
     assert_string_equal(asked_ask(&asked, LINES, "1\n", one), "[5]\n");
     assert_string_equal(asked_wait_end(&asked), "exit status 0");
     close_command(&asked);
 }
 
-static void row_ids_make_other_lines_harmless(void **unused)
+static void row_ids_make_other_lines_harmless(void **)
 {
     struct asked asked;
     static const uint32_t counts[] = { 2, 1, 0 };
-    UNUSED(unused);
     open_command(&asked,
                  "while read -r id x; do echo 9; [ $x = 0 ] || echo $id $x; done");
     asked.model.row_ids = true;
@@ -178,7 +169,7 @@ static void row_ids_make_other_lines_harmless(void **unused)
     close_command(&asked);
 }
 
-static void lines_are_compared_with_the_outputs(void **unused)
+static void lines_are_compared_with_the_outputs(void **)
 {
     static const char real[] = "[{\"type\":\"double\"}]";
     static const char pair[] = "[{\"name\":\"a\",\"type\":\"string\"},"
@@ -197,11 +188,10 @@ static void lines_are_compared_with_the_outputs(void **unused)
         { pair, "so slow", false },    { tensor, "[0.5, 1e-3]", true },
         { tensor, "[INFO] 1", false },
     };
-    UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_JSON json_t *json = json_loads(cases[i].outputs, 0, NULL);
         struct signature *outputs = NULL;
-        struct err err = { 0 };
+        struct err err = {};
         assert_int_equal(signature_read(json, NULL, &outputs, &err), ERR_OK);
         if (output_fits(outputs, str_from(cases[i].line)) != cases[i].fits) {
             fail_msg("%s", cases[i].line);
@@ -210,10 +200,9 @@ static void lines_are_compared_with_the_outputs(void **unused)
     }
 }
 
-static void what_hangs_is_ended(void **unused)
+static void what_hangs_is_ended(void **)
 {
     struct asked asked;
-    UNUSED(unused);
     open_command(&asked, "trap '' TERM; read -r x; sleep 1000 & wait; wait");
     program_predict(asked.program, LINES, STR_LIT("1\n"), one, 1);
     uv_run(&asked.loop, UV_RUN_NOWAIT);

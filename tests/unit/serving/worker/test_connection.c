@@ -50,11 +50,7 @@ static void on_response(void *ctx, const uint8_t *data, size_t len)
     pair->responses++;
 }
 
-static void on_error(void *ctx, const struct err *err)
-{
-    UNUSED(ctx);
-    UNUSED(err);
-}
+static void on_error(void *, const struct err *) {}
 
 static void on_request(void *ctx, uint64_t worker, const uint8_t *data, size_t len)
 {
@@ -82,7 +78,7 @@ static void on_closed(void *ctx)
 
 static void open_listener(struct pair *pair)
 {
-    struct err err = { 0 };
+    struct err err = {};
     const struct listener_config config = { .loop = &pair->loop,
                                             .listen = "tcp://127.0.0.1:*",
                                             .dir = pair->dir.path,
@@ -94,7 +90,7 @@ static void open_listener(struct pair *pair)
 
 static void open_line(struct pair *pair)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct join_token token;
     assert_ok(join_token_parse(str_from(listener_token(pair->listener)), &token, &err),
               &err);
@@ -138,10 +134,9 @@ static void talk(struct pair *pair)
     assert_int_equal(pair->downs, 0);
 }
 
-static void on_this_machine(void **state)
+static void on_this_machine(void **)
 {
     struct pair pair;
-    UNUSED(state);
     pair_init(&pair);
     open_listener(&pair);
     talk(&pair);
@@ -152,13 +147,12 @@ static void on_this_machine(void **state)
 }
 
 /* Somebody has the socket's name, but nobody answers there. */
-static void over_the_network(void **state)
+static void over_the_network(void **)
 {
     struct pair pair;
-    struct err err = { 0 };
+    struct err err = {};
     struct keys_coordinator keys;
     struct transport *other = NULL;
-    UNUSED(state);
     pair_init(&pair);
     assert_ok(keys_generate(pair.dir.path, NULL, &err), &err);
     assert_ok(keys_load_coordinator(pair.dir.path, &keys, &err), &err);
@@ -174,10 +168,9 @@ static void over_the_network(void **state)
     pair_fini(&pair);
 }
 
-static void nobody_responses_any_more(void **state)
+static void nobody_responses_any_more(void **)
 {
     struct pair pair;
-    UNUSED(state);
     pair_init(&pair);
     open_listener(&pair);
     open_line(&pair);

@@ -22,7 +22,7 @@ static char *read_text(const char *folder, const char *name)
 {
     AUTO_FREE char *path = fsx_path_join(folder, name);
     struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_read_file(path, &text, &err), &err);
     return strbuf_take(&text);
 }
@@ -30,7 +30,7 @@ static char *read_text(const char *folder, const char *name)
 static enum model_kind parse_model(struct asked *asked, const char *folder)
 {
     AUTO_FREE char *text = read_text(folder, MLMODEL_FILE);
-    struct err err = { 0 };
+    struct err err = {};
     *asked = (struct asked){ .why = NULL };
     assert_ok(mlmodel_parse(str_from(text), folder, &asked->model, &err), &err);
     return program_kind(&asked->model);
@@ -68,7 +68,7 @@ static void compare(const char *name, const char *got, struct str wanted)
 {
     AUTO_JSON json_t *a = NULL;
     AUTO_JSON json_t *b = NULL;
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(json_parse(got, strlen(got), &a, &err), &err);
     assert_ok(json_parse(wanted.ptr, wanted.len, &b, &err), &err);
     if (!is_same_list(a, b, is_same_row)) {
@@ -95,14 +95,13 @@ static bool try_model(const char *name, const char *rows, struct str wanted)
     return kind != MODEL_PYTHON;
 }
 
-static void responses_as_mlflow_does(void **unused)
+static void responses_as_mlflow_does(void **)
 {
     AUTO_FREE char *rows = read_text(MODELS, "rows.txt");
     AUTO_FREE char *responses = read_text(MODELS, "answers.txt");
     struct str rest = str_trim(str_from(responses));
     struct str line;
     size_t tried = 0;
-    UNUSED(unused);
     while (str_split_next(&rest, '\n', &line)) {
         size_t end = str_chr(line, ' ');
         AUTO_FREE char *name = mem_strndup(line.ptr, end);
@@ -115,7 +114,7 @@ static void responses_as_mlflow_does(void **unused)
 }
 
 /* What no row of numbers is, and other columns, are refused with the reason. */
-static void refuses_what_it_cannot_read(void **unused)
+static void refuses_what_it_cannot_read(void **)
 {
     static const struct {
         const char *head;
@@ -133,7 +132,6 @@ static void refuses_what_it_cannot_read(void **unused)
     };
     static const uint32_t one[] = { 1, 0 };
     struct asked asked;
-    UNUSED(unused);
     enum model_kind kind = parse_model(&asked, MODELS "/old-two");
     if (kind == MODEL_PYTHON) {
         mlmodel_fini(&asked.model);
@@ -175,7 +173,7 @@ static void refuses_what_it_cannot_read(void **unused)
                                                "weight\":\"1\"}}}}"
 
 /* The MLmodel is the one that the first release generated for every XGBoost file. */
-static void applies_the_class_of_a_single_file(void **unused)
+static void applies_the_class_of_a_single_file(void **)
 {
     static const char mlmodel[] =
         "flavors:\n  python_function: {loader_module: mlflow.xgboost, data: m.bin}\n"
@@ -194,7 +192,6 @@ static void applies_the_class_of_a_single_file(void **unused)
     };
     static const uint32_t two[] = { 2, 0 };
     AUTO_TMPDIR struct tmpdir dir;
-    UNUSED(unused);
     tmpdir_init(&dir);
     tmpdir_write(&dir, MLMODEL_FILE, mlmodel);
     bool is_here = true;
@@ -222,14 +219,13 @@ static void applies_the_class_of_a_single_file(void **unused)
     }
 }
 
-static void leaves_unknown_parameters_to_python(void **unused)
+static void leaves_unknown_parameters_to_python(void **)
 {
     static const char text[] =
         "flavors: {xgboost: {data: m.json}}\n"
         "signature: {params: [{name: pred_leaf, type: boolean, default: false}]}\n";
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
-    struct err err = { 0 };
-    UNUSED(unused);
+    struct err err = {};
     assert_ok(mlmodel_parse(str_from(text), MLMODEL_FILE, &model, &err), &err);
     assert_int_equal(program_kind(&model), MODEL_PYTHON);
 }

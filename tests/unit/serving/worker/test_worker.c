@@ -55,23 +55,17 @@ static void on_ready(void *ctx, uint32_t model, size_t workers)
     site->is_ready = true;
 }
 
-static void on_error(void *ctx, uint32_t model, const char *why)
+static void on_error(void *ctx, uint32_t, const char *why)
 {
     struct site *site = ctx;
-    UNUSED(model);
     mem_free(site->error);
     site->error = mem_strdup(why);
 }
 
-static void on_idle(void *ctx, uint32_t model)
-{
-    UNUSED(ctx);
-    UNUSED(model);
-}
+static void on_idle(void *, uint32_t) {}
 
-static void on_guard(uv_timer_t *timer)
+static void on_guard(uv_timer_t *)
 {
-    UNUSED(timer);
     fail_msg("nothing happened for 60 s");
 }
 
@@ -89,7 +83,7 @@ static void start_worker(struct site *site)
     AUTO_FREE char *self = NULL;
     AUTO_FREE char *token = mem_strdup(dispatcher_token(site->dispatcher));
     AUTO_FREE char *out = mem_strdup(tmpdir_path(&site->dir, "counts"));
-    struct err err = { 0 };
+    struct err err = {};
     assert_ok(fsx_real_path("/proc/self/exe", &self, &err), &err);
     char *args[] = { self, token, out, NULL };
     uv_stdio_container_t stdio[] = { { .flags = UV_IGNORE },
@@ -108,8 +102,8 @@ static void start_worker(struct site *site)
 
 static struct work read_request(const struct site *site, const char *body)
 {
-    struct work work = { 0 };
-    struct err err = { 0 };
+    struct work work = {};
+    struct err err = {};
     assert_ok(request_read(&site->model, MODEL_COMMAND, "application/json",
                            str_from(body), &work, &err),
               &err);
@@ -118,7 +112,7 @@ static struct work read_request(const struct site *site, const char *body)
 
 static void open_site(struct site *site, const char *run)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *text = mem_printf("flavors:\n  command: {run: \"%s\"}\n", run);
     *site = (struct site){ .status = -1 };
     tmpdir_init(&site->dir);
@@ -156,7 +150,7 @@ static void wait_ready(struct site *site)
 
 static void submit(struct site *site, uint64_t number, const char *body)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct work work = read_request(site, body);
     assert_ok(dispatcher_submit(site->dispatcher, number, &work, &err), &err);
 }
@@ -166,7 +160,7 @@ static void submit(struct site *site, uint64_t number, const char *body)
 static void close_site(struct site *site, const char *wanted)
 {
     AUTO_STRBUF struct strbuf counts = STRBUF_INIT(1000);
-    struct err err = { 0 };
+    struct err err = {};
     dispatcher_close(site->dispatcher, NULL, NULL);
     while (site->status < 0) {
         turn(site);
@@ -197,10 +191,9 @@ static void wait_responses(struct site *site, size_t len)
     }
 }
 
-static void requests_are_completed(void **unused)
+static void requests_are_completed(void **)
 {
     struct site site;
-    UNUSED(unused);
     open_site(&site, "cat");
     wait_ready(&site);
     for (uint64_t i = 0; i < REQUESTS_MAX; i++) {
@@ -218,10 +211,9 @@ static void requests_are_completed(void **unused)
 }
 
 /* The program starts again, and others hear nothing of it. */
-static void a_row_that_kills_is_refused(void **unused)
+static void a_row_that_kills_is_refused(void **)
 {
     struct site site;
-    UNUSED(unused);
     open_site(&site,
               "while read -r x; do case $x in *13*) exit 3;; esac; echo 5; done");
     wait_ready(&site);
@@ -237,10 +229,9 @@ static void a_row_that_kills_is_refused(void **unused)
 }
 
 /* Nobody else waits for it for ever. */
-static void a_program_that_hangs_is_replaced(void **unused)
+static void a_program_that_hangs_is_replaced(void **)
 {
     struct site site;
-    UNUSED(unused);
     open_site(&site,
               "while read -r x; do case $x in *13*) sleep 1000;; esac; echo 5; done");
     wait_ready(&site);
@@ -253,11 +244,10 @@ static void a_program_that_hangs_is_replaced(void **unused)
     close_site(&site, NULL);
 }
 
-static void needs_a_token(void **unused)
+static void needs_a_token(void **)
 {
-    struct err err = { 0 };
+    struct err err = {};
     struct worker_config config = { .token = "nonsense", .folder = "/" };
-    UNUSED(unused);
     assert_code(worker_run(&config, &err), ERR_INVALID);
 }
 
@@ -267,7 +257,7 @@ static const char *counts_path;
 
 static void write_counts(uint64_t completed, uint64_t rows, uint64_t errors)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_FREE char *text =
         mem_printf("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", completed, rows, errors);
     assert_ok(fsx_write_output(counts_path, text, strlen(text), &err), &err);
@@ -278,7 +268,7 @@ static int be_worker(char **argv)
     struct worker_config config = {
         .token = argv[1], .model = 1, .folder = ".", .counted = write_counts
     };
-    struct err err = { 0 };
+    struct err err = {};
     counts_path = argv[2];
     enum err_code code = worker_run(&config, &err);
     return (int)code;

@@ -13,7 +13,7 @@ static void assert_reads(const char *text,
                          const char *prefix,
                          const char *again)
 {
-    struct err err = { 0 };
+    struct err err = {};
     AUTO_BUCKET_ADDRESS struct bucket_address address = { .bucket = NULL };
     assert_ok(bucket_address_parse(text, &address, &err), &err);
     assert_string_equal(address.bucket, bucket);
@@ -22,16 +22,15 @@ static void assert_reads(const char *text,
     assert_string_equal(printed, again);
 }
 
-static void reads_addresses(void **state)
+static void reads_addresses(void **)
 {
-    UNUSED(state);
     assert_reads("s3://lab", "lab", "", "s3://lab");
     assert_reads("s3://lab/", "lab", "", "s3://lab");
     assert_reads("s3://lab/a b/grün/", "lab", "a b/grün", "s3://lab/a b/grün");
     assert_reads("s3://my.lab-1/x", "my.lab-1", "x", "s3://my.lab-1/x");
 }
 
-static void refuses_others(void **state)
+static void refuses_others(void **)
 {
     static const char *const cases[] = {
         "",
@@ -51,17 +50,15 @@ static void refuses_others(void **state)
         "s3://lab/a\nb",
         "s3://lab/\xff",
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct bucket_address address = { .bucket = NULL };
         assert_int_equal(bucket_address_parse(cases[i], &address, NULL), ERR_INVALID);
     }
 }
 
-static void escapes_as_signatures_want_it(void **state)
+static void escapes_as_signatures_want_it(void **)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1000);
-    UNUSED(state);
     url_escape(str_from("epoch=3-a_b.c~d/e f+ü%"), true, &out);
     url_escape(str_from("/"), false, &out);
     assert_string_equal(strbuf_cstr(&out), "epoch%3D3-a_b.c~d/e%20f%2B%C3%BC%25%2F");
@@ -77,9 +74,8 @@ static void assert_url(const char *endpoint,
 }
 
 /* A certificate for *.s3… covers no name with a dot. */
-static void makes_urls(void **state)
+static void makes_urls(void **)
 {
-    UNUSED(state);
     assert_url(NULL, "eu-west-1", "lab", "https://lab.s3.eu-west-1.amazonaws.com");
     assert_url(NULL, "eu-west-1", "my.lab",
                "https://s3.eu-west-1.amazonaws.com/my.lab");

@@ -6,7 +6,7 @@
 
 #include "store/s3/internal.h"
 
-static void says_what_it_means(void **state)
+static void says_what_it_means(void **)
 {
     static const struct {
         long status;
@@ -37,9 +37,8 @@ static void says_what_it_means(void **state)
           "uses https, not http" },
         { 400, "<Code>", "", ERR_INVALID, "HTTP 400" },
     };
-    UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct err err = { 0 };
+        struct err err = {};
         const struct bucket_error_response response = { .status = cases[i].status,
                                                         .body = str_from(cases[i].body),
                                                         .region = cases[i].region,

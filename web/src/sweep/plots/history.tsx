@@ -26,7 +26,7 @@ export function History({ data, plot, error }: Response & { data: PlotData }): J
     [data, plot, log]);
   return (
     <Card title="Optimization history" note={sampleNote(data, columns.rows, columns.trials)}
-      actions={allowsLog(columns) ? <Toggle field="log" label="Log scale" /> : null}>
+      actions={allowsLog(columns) ? <Toggle field="logscale" label="Log scale" /> : null}>
       <TrialPlot name="history" label={`${subject.metric} of each ${subject.noun}`}
         {...{ data, figure, error }}
         brushes={[{ x: endsOf(ranges.get(NUMBER), INTEGER), y: endsOf(ranges.get(VALUE), FLOAT) }]}

@@ -83,11 +83,13 @@ function lineLayers(data: PlotData, dimensions: Dimension[]): Layer[] {
     .map((row) => ({ x, trial: columns.number[row] ?? NaN,
       y: dimensions.map((dimension) => heightOf(dimension, row)) }));
   const others = (finished: boolean): Mark[] => lines((row) => selected(row) && !best.has(row) &&
-    (columns.state[row] === "finished") === finished);
+    !columns.missed(row) && (columns.state[row] === "finished") === finished);
   const opacity = Math.min(0.55, Math.max(0.07, 3 / Math.sqrt(data.selected?.size ?? rows.length)));
   return [
     { shape: "line", label: "not selected", color: color.faint, opacity: 0.1,
       marks: lines((row) => !selected(row), LINES_MAX / 4) },
+    { shape: "line", label: columns.missedLabel, color: color.faint, opacity,
+      marks: lines((row) => selected(row) && columns.missed(row)) },
     { shape: "line", label: hasForecasts(data) ? "pruned (forecast)" : "not finished",
       color: color.pruned, opacity, marks: others(false) },
     { shape: "line", label: "finished", color: color.finished, opacity, marks: others(true) },

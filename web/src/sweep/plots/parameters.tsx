@@ -44,7 +44,7 @@ JSX.Element {
   return (
     <>
       <Card title="Slice" note={note} actions={<>
-        {allowsLog(columns) ? <Toggle field="log" label="Log scale" /> : null}
+        {allowsLog(columns) ? <Toggle field="logscale" label="Log scale" /> : null}
         <Picker label="parameter" params={important} chosen={across} onChoose={(x) => {
           choose({ x });
         }} />

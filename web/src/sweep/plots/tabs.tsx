@@ -83,7 +83,7 @@ Props & { data: PlotData; history: Response; parallel: Response<Axes> }): JSX.El
 const LISTED_MAX = 1000;
 
 /** Draws the curves of the first selected trials, and without a selection those of the best. */
-function Charts({ subject, live, filter, selected, important }: Omit<Props, "data">):
+function Charts({ subject, filter, selected, important }: Omit<Props, "data">):
 JSX.Element {
   const numbers = [...selected ?? []].slice(0, SHOWN_MAX).join();
   const { data: rows } = useQuery<Trial[]>(subject, numbers === "" ? undefined : "rows",
@@ -91,7 +91,7 @@ JSX.Element {
   const ids = numbers === "" ? [] : rows?.map(({ run_id }) => run_id);
   // Their route cannot filter logged runs by `state` or `number`, so it lists all if they fit.
   const listsAll = subject.logged && trialCount(subject) <= LISTED_MAX;
-  return <SubjectCharts of={subject.id} live={live} selected={selected && ids}
+  return <SubjectCharts of={subject.id} selected={selected && ids}
     fields={{ ...subject.objective, filter: listsAll ? "" : filter }}
     important={important?.map(({ name }) => name)} />;
 }

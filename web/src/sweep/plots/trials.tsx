@@ -63,7 +63,7 @@ export function allowsLog(columns: Columns): boolean {
 }
 
 export function wantsLog({ columns }: PlotData): boolean {
-  return address.value.fields.has("log") && allowsLog(columns);
+  return address.value.fields.has("logscale") && allowsLog(columns);
 }
 
 /** Switches a field of the URL on and off. */
