@@ -11,10 +11,6 @@ set_property(TEST python_api python_module APPEND PROPERTY
 foreach(kind pytorch keras r cpp xgboost)
   add_program_test(first_sweep_${kind} Python3::Interpreter "${here}/examples/first_sweep.py" ${kind})
 endforeach()
-# Its trials keep every core busy. Beside five other tests, one sweep would take a minute.
-cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-math(EXPR most_slots "2 * ${cores}")
-set_property(TEST first_sweep_xgboost PROPERTY PROCESSORS ${most_slots})
 get_directory_property(tests_so_far TESTS)
 label_tests(no_sanitizers ${tests_so_far})
 

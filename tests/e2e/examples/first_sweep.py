@@ -25,8 +25,8 @@ def play(lab, name, is_there):
     lab.env["PATH"] = folder + os.pathsep + lab.env["PATH"]
 
 
-def sweep(lab, example, *command, trials=30, guesses=0):
-    """Writes the sweep file, leaves it as it is but for its budget, and runs it."""
+def sweep(lab, example, *command, trials=30, guesses=0, options=()):
+    """Writes the sweep file, leaves it as it is but for its budget and seed, and runs it."""
     shutil.copytree(repo("examples", example), lab.folder, dirs_exist_ok=True)
     if "cpp" in example:
         compiler = next(filter(shutil.which, ("c++", "g++", "clang++")), None)
@@ -39,7 +39,7 @@ def sweep(lab, example, *command, trials=30, guesses=0):
     assert text.count("CHECK") == guesses, text
     lab.winnow("plan", "sweep.yaml")
     lab.write("sweep.yaml", text.replace("trials: 60", f"trials: {trials}"))
-    run = lab.start("run", "sweep.yaml", "--quiet")
+    run = lab.start("run", "sweep.yaml", "--quiet", "--set", "search.seed=1", *options)
     # On a busy machine, 50 real trainings take over a minute.
     equal(run.wait(5 * DEADLINE_S), 0, run.err())
     return lab.json("best", "last")
@@ -73,7 +73,9 @@ def xgboost(lab):
     if importlib.util.find_spec("xgboost") is None:
         print("skipped: python3-xgboost is not installed")
         sys.exit(0)
-    best = sweep(lab, "xgboost-digits", sys.executable, "train.py", trials=50)
+    # The gain varies widely between searches, and a seed repeats only a search without overlap.
+    best = sweep(lab, "xgboost-digits", sys.executable, "train.py", trials=50,
+                 options=("--set", "run.parallel=1"))
     assert best["value"] < 0.88 * lab.json("show", "last/0")["value"], best
 
 
