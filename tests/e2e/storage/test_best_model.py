@@ -216,7 +216,8 @@ def test_kill_while_storing(lab: Lab) -> None:
         time.sleep(0.002)
     coordinator.kill()
     agent.kill()
-    lab.winnow("resume", "s", "--http", "none")
+    result = lab.winnow("resume", "s", "--http", "none", status=None)
+    assert result.status == 0 or "sweep 's' is finished" in result.err, result
     check_stored(lab, files)
 
 
