@@ -38,7 +38,7 @@ def program(lab):
     lab.winnow("init", "python3", "train.py", "d'a ta", "--out", "x")
     text = lab.read("sweep.yaml")
     assert "CHECK" not in text and "--seed" not in text, text
-    lab.winnow("run", "sweep.yaml", "--quiet")
+    lab.winnow("run", "sweep.yaml", "--quiet", "--set", "search.seed=1", "--slots", "1")
     best = lab.json("best", "last")
     equal(sorted(best["params"]), ["hidden_1", "hidden_2", "lr", "nesterov", "optimizer"])
     assert abs(best["params"]["lr"] - 0.2) < 0.1 and best["params"]["optimizer"] == "adam", best
